@@ -41,8 +41,9 @@ constexpr auto reason_names = std::to_array<std::string_view>({
     "sync_failed",
     "disk_full",
     "node_conflict",
+    "server_silent",
 });
-static_assert(reason_names[static_cast<std::size_t>(error_reason::node_conflict)] ==
+static_assert(reason_names[static_cast<std::size_t>(error_reason::server_silent)] ==
               reason_names.back());
 
 }  // namespace

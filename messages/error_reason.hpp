@@ -45,6 +45,7 @@ enum class error_reason : std::uint8_t {
   sync_failed = 30,           // an fsync failed, and not for lack of space
   disk_full = 31,
   node_conflict = 32,  // a live member has this agent's node name or ID
+  server_silent = 33,  // an RPC connection timed out; the server may only be stalled
 };
 
 inline constexpr std::string_view error_reason_header = "X-Troupe-Error-Reason";

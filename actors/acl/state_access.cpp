@@ -73,7 +73,7 @@ bool state_access::needs_relay(const messages::RequestContext& context) {
 void state_access::on_relayed(const std::string& secret, const messages::AclRights& rights) {
   relayed_.store(secret, options_.server->shown_index(),
                  rights.known() ? known_caller(rules_, rights) : nullptr,
-                 process_seen_state().relayed_index());
+                 options_.server->seen().relayed_index());
 }
 
 bool state_access::has_expired(const caller& who) const {

@@ -1,42 +1,54 @@
 #include "actors/blocking_query/deadline_timer.hpp"
 
-#include <optional>
+#include <set>
 #include <utility>
 
-#include <boost/asio/io_context.hpp>
-#include <boost/asio/steady_timer.hpp>
-
 #include "actors/runtime/io_thread.hpp"
+#include "actors/runtime/next_tick.hpp"
+#include "actors/runtime/outside.hpp"
 
 namespace troupe::actors::reads {
 
-struct deadline_timer::parts {
-  parts(boost::asio::io_context& io, std::function<void()> work)
-      : timer(io), on_due(std::move(work)) {}
+struct deadline_timer::parts : std::enable_shared_from_this<parts> {
+  using time_point = std::chrono::steady_clock::time_point;
 
-  boost::asio::steady_timer timer;
+  parts(io_thread& thread, std::function<void()> work) : home(thread), on_due(std::move(work)) {}
+
+  // A timer cannot be taken back, so none is added while an earlier one is pending.
+  void arm() {
+    if (deadline >= (pending.empty() ? time_point::max() : *pending.begin()))
+      return;
+    pending.insert(deadline);
+    home.post_after(delay_until(deadline, steady_now()), [weak = weak_from_this(), at = deadline] {
+      if (const auto alive = weak.lock())
+        alive->on_timer(at);
+    });
+  }
+
+  void on_timer(time_point at) {
+    pending.erase(at);
+    if (deadline > at)
+      return arm();
+    deadline = time_point::max();
+    on_due();
+  }
+
+  io_thread& home;
   std::function<void()> on_due;
-  std::optional<std::chrono::steady_clock::time_point> deadline;
+  time_point deadline = time_point::max();
+  std::set<time_point> pending;
 };
 
 deadline_timer::deadline_timer(io_thread& home, std::function<void()> on_due)
-    : parts_(std::make_shared<parts>(home.context(), std::move(on_due))) {}
+    : parts_(std::make_shared<parts>(home, std::move(on_due))) {}
 
 deadline_timer::~deadline_timer() = default;
 
 void deadline_timer::set(std::chrono::steady_clock::time_point deadline) {
-  if (!parts_ || parts_->deadline == deadline)
+  if (!parts_)
     return;
   parts_->deadline = deadline;
-  parts_->timer.expires_at(deadline);  // ends the wait before
-  parts_->timer.async_wait([weak = std::weak_ptr(parts_), deadline](const auto& cancelled) {
-    const auto alive = weak.lock();
-    // A wait that was over already when it was replaced is not cancelled any more.
-    if (!alive || cancelled || alive->deadline != deadline)
-      return;
-    alive->deadline.reset();
-    alive->on_due();
-  });
+  parts_->arm();
 }
 
 void deadline_timer::stop() {

@@ -7,9 +7,9 @@
 namespace troupe::actors::reads {
 
 caf::actor router_for(const reader_needs& needs, const m::RequestContext& context,
-                      const caf::response_promise& response) {
+                      const m::ReadOptions& options, const caf::response_promise& response) {
   const auto known = needs.router ? needs.router->load() : nullptr;
-  if (!known || context.this_node() || context.to_leader() ||
+  if (!known || (context.this_node() && options.consistency() == m::STALE) || context.to_leader() ||
       response.source().get() == known->get())
     return nullptr;
   return caf::actor_cast<caf::actor>(known->lock());

@@ -11,7 +11,7 @@ namespace troupe::actors::reads {
 
 // Null: the router would not forward it, or it is a step of one of the router's own requests.
 caf::actor router_for(const reader_needs& needs, const m::RequestContext& context,
-                      const caf::response_promise& response);
+                      const m::ReadOptions& options, const caf::response_promise& response);
 // The request keeps its deadline.
 void shorten_wait(m::RequestContext& context, m::ReadOptions& options,
                   std::chrono::nanoseconds left);

@@ -69,7 +69,7 @@ class typed_pending_query : public pending_query {
   }
   void fail(const messages::failure& why) override { promise_.deliver(to_caf(why)); }
   bool reroute(time_point now) override {
-    const auto router = router_for(needs_, context(), promise_);
+    const auto router = router_for(needs_, context(), options(), promise_);
     if (!router || is_beside)
       return false;
     shorten_wait(*request_.mutable_context(), *request_.mutable_options(), deadline - now);

@@ -3,6 +3,7 @@
 
 #include "actors/rpc/interface.hpp"
 #include "messages/cluster/autopilot.pb.h"
+#include "messages/cluster/monitor.pb.h"
 #include "messages/cluster/restore.pb.h"
 #include "messages/cluster/restore_report.pb.h"
 #include "messages/gossip/gossip.pb.h"
@@ -63,5 +64,19 @@ using state_restorer_actor = caf::typed_actor<
     caf::reacts_to<m::RestoreTick>>;
 
 static_assert(are_told_who_asks<autopilot_actor, archive_keeper_actor, state_restorer_actor>);
+
+using cluster_monitor_actor =
+    caf::typed_actor<caf::reacts_to<m::MemberEvent>,
+                     caf::replies_to<m::ForgetCluster>::with<m::Done>,
+                     caf::replies_to<m::DiscardCluster>::with<m::ClusterDiscarded>,
+                     // INTERNAL: the history to join, and its timer.
+                     caf::reacts_to<m::StatePosition>, caf::reacts_to<m::ClusterMonitorTick>>;
+
+template <>
+struct handler<answerer::autopilot> : std::type_identity<autopilot_actor> {};
+template <>
+struct handler<answerer::archives> : std::type_identity<archive_keeper_actor> {};
+template <>
+struct handler<answerer::cluster_monitor> : std::type_identity<cluster_monitor_actor> {};
 
 }  // namespace troupe::actors

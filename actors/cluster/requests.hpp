@@ -56,13 +56,12 @@ struct rule<m::FinalizeUpgrade> : answered<m::RaftServersChanged, answerer::log>
 // Each cluster checks the token against its own ACLs.
 template <>
 struct rule<m::DiscardCluster>
-    : answered<m::ClusterDiscarded, answerer::router, repeat::only_if_not_sent>,
+    : answered<m::ClusterDiscarded, answerer::cluster_monitor, repeat::only_if_not_sent>,
       needs<resource::operator_, access::write> {
   static constexpr rate_class rate = rate_class::exempt;
   static bool is_for_the_leader(const m::DiscardCluster& request) {
     return !request.has_successor();
   }
-  static bool route(m::DiscardCluster& request, router::router_state& router);
 };
 
 // All of the state, with its secrets.

@@ -27,12 +27,6 @@ namespace troupe::actors::external {
 
 namespace {
 
-using coordinator_actor =
-    caf::typed_actor<caf::replies_to<m::CheckerReport>::with<m::CheckerOrders>,
-                     caf::replies_to<m::ExternalChecksQuery>::with<m::ExternalChecksStatus>,
-                     caf::reacts_to<m::LeadershipChanged>, caf::reacts_to<m::ChangeSet>,
-                     caf::reacts_to<m::ExternalCheckTick>>;
-
 constexpr std::chrono::milliseconds coordination_interval{200};
 constexpr std::chrono::seconds write_retry_pause{1};
 
@@ -60,12 +54,12 @@ checker_rights rights_of_checker(const caller_ptr& who, bool is_unrestricted) {
 
 class coordinator_state {
  public:
-  using pointer = coordinator_actor::stateful_pointer<coordinator_state>;
+  using pointer = check_coordinator_actor::stateful_pointer<coordinator_state>;
   static constexpr const char* name = "check_coordinator";
 
   explicit coordinator_state(pointer self) : self_(self) {}
 
-  coordinator_actor::behavior_type start(coordinator_needs needs) {
+  check_coordinator_actor::behavior_type start(coordinator_needs needs) {
     needs_ = std::move(needs);
     self_->send(needs_.raft_peer, m::SubscribeToLeadership{});
     self_->send(needs_.state_machine, subscription_to({node_topics_}));
@@ -227,11 +221,11 @@ class coordinator_state {
 
 }  // namespace
 
-caf::actor spawn_check_coordinator(caf::actor_system& system, coordinator_needs needs) {
-  return caf::actor_cast<caf::actor>(
-      spawn_metered(system, [needs = std::move(needs)](coordinator_state::pointer self) mutable {
-        return self->state.start(std::move(needs));
-      }));
+check_coordinator_actor spawn_check_coordinator(caf::actor_system& system,
+                                                coordinator_needs needs) {
+  return spawn_metered(system, [needs = std::move(needs)](coordinator_state::pointer self) mutable {
+    return self->state.start(std::move(needs));
+  });
 }
 
 }  // namespace troupe::actors::external

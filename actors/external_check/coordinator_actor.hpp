@@ -3,6 +3,7 @@
 
 #include <caf/fwd.hpp>
 
+#include "actors/external_check/interface.hpp"
 #include "actors/raft_peer/interface.hpp"
 #include "actors/runtime/authorize.hpp"
 #include "storage/lmdb/environment.hpp"
@@ -16,6 +17,6 @@ struct coordinator_needs {
   access_rules access;  // null: every checker may run every check
 };
 
-caf::actor spawn_check_coordinator(caf::actor_system& system, coordinator_needs needs);
+check_coordinator_actor spawn_check_coordinator(caf::actor_system& system, coordinator_needs needs);
 
 }  // namespace troupe::actors::external

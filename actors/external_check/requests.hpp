@@ -9,7 +9,6 @@ namespace troupe::actors {
 
 template <class Response>
 struct for_check_coordinator : answered<Response, answerer::check_coordinator> {
-  static constexpr bool responds_before_commit = true;
   static m::failure without_handler() {
     return {m::errc::conflict, "external_checks.enabled is not set on the leader"};
   }

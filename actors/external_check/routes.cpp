@@ -1,6 +1,7 @@
 // Registers and validates the requests of external checks.
 #include <algorithm>
 
+#include "actors/external_check/interface.hpp"
 #include "actors/external_check/requests.hpp"
 #include "actors/rpc/request_types.hpp"
 

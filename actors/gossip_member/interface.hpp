@@ -71,4 +71,11 @@ using coordinate_sender_actor = caf::typed_actor<
 static_assert(are_told_who_asks<pool_operator_actor, event_actor, coordinate_batcher_actor,
                                 node_excluder_actor>);
 
+template <>
+struct handler<answerer::pools> : std::type_identity<pool_operator_actor> {};
+template <>
+struct handler<answerer::coordinates> : std::type_identity<coordinate_batcher_actor> {};
+template <>
+struct handler<answerer::node_excluder> : std::type_identity<node_excluder_actor> {};
+
 }  // namespace troupe::actors

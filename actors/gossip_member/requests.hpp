@@ -31,7 +31,6 @@ struct rule<m::FireUserEvent> : answered<m::Done, answerer::pools> {
 
 template <>
 struct rule<m::UpdateCoordinate> : answered<m::Done, answerer::coordinates> {
-  static constexpr bool responds_before_commit = true;
   static m::result<void> permit(const m::UpdateCoordinate& request, const asking& who) {
     return authorize_name_write(who.by, resource::node, request.entry().node());
   }
@@ -44,7 +43,6 @@ struct rule<m::UpdateCoordinate> : answered<m::Done, answerer::coordinates> {
 
 template <>
 struct rule<m::ObserverReport> : answered<m::Done, answerer::node_excluder> {
-  static constexpr bool responds_before_commit = true;
   static m::result<void> permit(const m::ObserverReport& request, const asking& who) {
     return authorize_name_write(who.by, resource::node, request.observer());
   }

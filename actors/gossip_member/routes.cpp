@@ -15,8 +15,8 @@
 namespace troupe::actors {
 
 bool rule<m::OperateKeyrings>::route(m::OperateKeyrings& request, router::router_state& router) {
-  const auto& given = router.needs();
-  if (!given.handlers[answerer::pools]) {
+  const auto pools = router.handler<answerer::pools>();
+  if (!pools) {
     router.fail({m::errc::no_leader, "No cluster leader"});
     return true;
   }
@@ -26,7 +26,7 @@ bool rule<m::OperateKeyrings>::route(m::OperateKeyrings& request, router::router
   auto promise = router.make_response_promise<m::Keyrings>();
   std::make_shared<router::all_keyrings>(router, router.keep_alive(), std::move(request),
                                          std::move(others), promise)
-      ->start(caf::actor_cast<pool_operator_actor>(given.handlers[answerer::pools]));
+      ->start(pools);
   return true;
 }
 
@@ -58,13 +58,6 @@ early_response<m::Done> rule<m::ObserverReport>::settle(m::ObserverReport& reque
     return own.error();
   return std::nullopt;
 }
-
-static_assert(answers_all<node_excluder_actor,
-                          requests_for<answerer::node_excluder, gossip_member_requests>>);
-static_assert(
-    answers_all<pool_operator_actor, requests_for<answerer::pools, gossip_member_requests>>);
-static_assert(answers_all<coordinate_batcher_actor,
-                          requests_for<answerer::coordinates, gossip_member_requests>>);
 
 template void add_request_types<gossip_member_requests>(request_types& all);
 

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "actors/rpc/router/router_actor.hpp"
+#include "actors/session/interface.hpp"
 #include "messages/command.pb.h"
 #include "messages/kv/key_rules.hpp"
 
@@ -33,7 +34,7 @@ agent_scope command_rule<m::KvWrite>::scope(const m::KvWrite& /*command*/,
 bool command_rule<m::KvWrite>::route(m::Propose& request, router::router_state& router) {
   if (request.command().kv().verb() != m::KvWrite::LOCK)
     return false;
-  router.delegate(router.needs().handlers[answerer::session_keeper], std::move(request));
+  router.delegate(router.handler<answerer::session_keeper>(), std::move(request));
   return true;
 }
 

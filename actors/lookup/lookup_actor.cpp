@@ -20,6 +20,7 @@
 #include "actors/runtime/encoded_answer.hpp"
 #include "actors/runtime/errors.hpp"
 #include "actors/runtime/next_tick.hpp"
+#include "actors/runtime/query_ticket.hpp"
 #include "actors/runtime/query_time.hpp"
 #include "actors/runtime/spawn_metered.hpp"
 #include "messages/limit_reached.hpp"
@@ -28,17 +29,6 @@
 namespace troupe::actors::lookup {
 
 namespace {
-
-using lookup_actor =
-    caf::typed_actor<caf::reacts_to<router_actor>,
-                     caf::replies_to<m::ServicesQuery>::with<m::Services>,
-                     caf::replies_to<m::ServiceNodesQuery>::with<m::ServiceNodes>,
-                     caf::replies_to<m::ServiceHealthQuery>::with<m::ServiceHealth>,
-                     caf::replies_to<m::PreparedQueryExecute>::with<m::PreparedQueryResult>,
-                     caf::reacts_to<m::CancelQuery>, caf::reacts_to<m::LookupTick>>;
-
-// Apart from the tickets of the gateways and of the request cache.
-constexpr std::uint64_t lookup_tickets = std::uint64_t{254} << 56U;
 
 struct pending_caller {
   lookup_caller wants;
@@ -233,7 +223,7 @@ class lookup_state {
 
   template <class Request, class Take>
   void send(running_lookup& running, Request request, Take take) {
-    const auto ticket = lookup_tickets | ++last_id_;
+    const auto ticket = new_query_ticket();
     running.tickets.insert(ticket);
     request.mutable_context()->set_ticket(ticket);
     const auto done = [this, id = running.id, ticket,
@@ -336,9 +326,8 @@ class lookup_state {
 
 }  // namespace
 
-caf::actor spawn_lookup(caf::actor_system& system) {
-  return caf::actor_cast<caf::actor>(
-      spawn_metered(system, [](lookup_state::pointer self) { return self->state.start(); }));
+lookup_actor spawn_lookup(caf::actor_system& system) {
+  return spawn_metered(system, [](lookup_state::pointer self) { return self->state.start(); });
 }
 
 }  // namespace troupe::actors::lookup

@@ -2,11 +2,11 @@
 // CAF's threads, because joining large lists would hold up an I/O thread.
 #pragma once
 
-#include <caf/fwd.hpp>
+#include "actors/lookup/interface.hpp"
 
 namespace troupe::actors::lookup {
 
 // Its first message must be the router_actor that takes its requests.
-caf::actor spawn_lookup(caf::actor_system& system);
+lookup_actor spawn_lookup(caf::actor_system& system);
 
 }  // namespace troupe::actors::lookup

@@ -1,8 +1,6 @@
 // The peering actor of a server.
 #pragma once
 
-#include <caf/atom.hpp>
-
 #include "actors/rpc/interface.hpp"
 #include "messages/cluster/raft.pb.h"
 #include "messages/peering/peering_api.pb.h"
@@ -19,7 +17,7 @@ using peering_actor =
                      caf::reacts_to<caf::actor>, caf::reacts_to<m::LeadershipChanged>,
                      caf::reacts_to<m::ChangeSet>>;
 
-// Its key in the actor system's registry, where routers find it unless peering is disabled.
-inline constexpr auto peering_actor_name = caf::atom("peering");
+template <>
+struct handler<answerer::peering> : std::type_identity<peering_actor> {};
 
 }  // namespace troupe::actors

@@ -56,7 +56,6 @@ class peering_state final : public io_actor<peering_actor> {
   }
 
   void on_exit() override {
-    system().registry().erase(peering_actor_name);
     if (needs_.claim)
       *needs_.claim = nullptr;
     running_.reset();
@@ -289,11 +288,7 @@ class peering_state final : public io_actor<peering_actor> {
 }  // namespace
 
 peering_actor spawn_peering(caf::actor_system& system, io_thread& home, peering_needs needs) {
-  const bool is_enabled = needs.self.peering_enabled;
-  auto made = system.spawn<peering_state>(std::ref(home), std::move(needs));
-  if (is_enabled)
-    system.registry().put(peering_actor_name, caf::actor_cast<caf::strong_actor_ptr>(made));
-  return made;
+  return system.spawn<peering_state>(std::ref(home), std::move(needs));
 }
 
 }  // namespace troupe::actors::peering

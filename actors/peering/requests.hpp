@@ -7,21 +7,21 @@
 namespace troupe::actors {
 
 // Its route() passes it to the leader's peering actor.
+inline m::failure peering_disabled() {
+  return {m::errc::failed, "peering must be enabled to use this endpoint"};
+}
+
 template <class Response, repeat when>
-struct changes_peering : answered<Response, answerer::router, when>,
+struct changes_peering : answered<Response, answerer::peering, when>,
                          needs<resource::peering, access::write> {
   static constexpr rate_class rate = rate_class::write;
-  template <class Request>
-  static bool is_for_the_leader(const Request& /*request*/) {
-    return true;
-  }
+  static m::failure without_handler() { return peering_disabled(); }
 };
 
 template <>
 struct rule<m::PeeringTokenRequest> : changes_peering<m::PeeringTokenIssued, repeat::allowed> {
   static early_response<answer> settle(m::PeeringTokenRequest& request,
                                        const router::settling& here);
-  static bool route(m::PeeringTokenRequest& request, router::router_state& router);
 };
 
 template <>
@@ -29,14 +29,11 @@ struct rule<m::PeeringEstablishRequest>
     : changes_peering<m::PeeringChanged, repeat::only_if_not_sent> {
   static early_response<answer> settle(m::PeeringEstablishRequest& request,
                                        const router::settling& here);
-  static bool route(m::PeeringEstablishRequest& request, router::router_state& router);
 };
 
 template <>
 struct rule<m::PeeringDeleteRequest>
-    : changes_peering<m::PeeringChanged, repeat::only_if_not_sent> {
-  static bool route(m::PeeringDeleteRequest& request, router::router_state& router);
-};
+    : changes_peering<m::PeeringChanged, repeat::only_if_not_sent> {};
 
 // Only the leader has the connections' figures.
 template <>

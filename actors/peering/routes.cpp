@@ -48,21 +48,6 @@ m::result<void> check_new_peering(const Request& request) {
   return check_peering_meta(request.meta());
 }
 
-// Null, and the request has failed, if there is none.
-peering_actor peering_of(router::router_state& router) {
-  auto found = router.system().registry().get<peering_actor>(peering_actor_name);
-  if (!found)
-    router.fail({m::errc::failed, "peering must be enabled to use this endpoint"});
-  return found;
-}
-
-template <class Request>
-bool pass_to_peering(Request& request, router::router_state& router) {
-  if (const auto peering = peering_of(router))
-    router.delegate(caf::actor_cast<caf::actor>(peering), std::move(request));
-  return true;
-}
-
 }  // namespace
 
 early_response<m::PeeringTokenIssued> rule<m::PeeringTokenRequest>::settle(
@@ -83,25 +68,12 @@ early_response<m::PeeringChanged> rule<m::PeeringEstablishRequest>::settle(
   return std::nullopt;
 }
 
-bool rule<m::PeeringTokenRequest>::route(m::PeeringTokenRequest& request,
-                                         router::router_state& router) {
-  return pass_to_peering(request, router);
-}
-
-bool rule<m::PeeringEstablishRequest>::route(m::PeeringEstablishRequest& request,
-                                             router::router_state& router) {
-  return pass_to_peering(request, router);
-}
-
-bool rule<m::PeeringDeleteRequest>::route(m::PeeringDeleteRequest& request,
-                                          router::router_state& router) {
-  return pass_to_peering(request, router);
-}
-
 bool rule<m::PeeringsQuery>::route(m::PeeringsQuery& request, router::router_state& router) {
-  const auto peering = peering_of(router);
-  if (!peering)
+  const auto peering = router.handler<answerer::peering>();
+  if (!peering) {
+    router.fail(peering_disabled());
     return true;
+  }
   auto promise = router.make_response_promise<m::PeeringList>();
   router.request(router.needs().state_reader, caf::infinite, std::move(request))
       .then([promise,

@@ -18,7 +18,8 @@ using enum visibility;
 constexpr std::string_view no_instances = "No visible instance affected";
 
 constexpr kind kinds[] = {
-    {"no_leader", everyone, "Writes fail here, and health is not updated",
+    {"no_leader", everyone,
+     "Writes and health updates fail here, unless it reaches a server that has a leader",
      "Run `troupe status` on the other servers first: if one has a leader, repair the network. "
      "Otherwise see runbook/quorum-loss.md."},
     {"servers_unreachable", everyone, "This agent serves only what it has cached",

@@ -7,8 +7,8 @@
 #include <utility>
 
 #include <caf/actor_clock.hpp>
-#include <caf/event_based_actor.hpp>
 #include <caf/stateful_actor.hpp>
+#include <caf/typed_event_based_actor.hpp>
 
 #include "actors/problems/check_reader.hpp"
 #include "actors/problems/problem_list.hpp"
@@ -47,12 +47,12 @@ bool reads_everything(const caller_ptr& who) {
 
 class list_state {
  public:
-  using pointer = caf::stateful_actor<list_state>*;
+  using pointer = problem_list_actor::stateful_pointer<list_state>;
   static constexpr const char* name = "problem_list";
 
   explicit list_state(pointer self) : self_(self) {}
 
-  caf::behavior start(monitor_needs needs) {
+  problem_list_actor::behavior_type start(monitor_needs needs) {
     needs_ = std::move(needs);
     // All from the monitor.
     return {
@@ -202,7 +202,7 @@ may_read read_access_of(caller_ptr who) {
   };
 }
 
-caf::actor spawn_problem_list(caf::actor_system& system, monitor_needs needs) {
+problem_list_actor spawn_problem_list(caf::actor_system& system, monitor_needs needs) {
   return spawn_metered<caf::detached>(system,
                                       [needs = std::move(needs)](list_state::pointer self) mutable {
                                         return self->state.start(std::move(needs));

@@ -15,6 +15,10 @@ m::Problem no_leader(const std::string& datacenter);
 // Null reads everything.
 may_read read_access_of(caller_ptr who);
 
-caf::actor spawn_problem_list(caf::actor_system& system, monitor_needs needs);
+using problem_list_actor =
+    caf::typed_actor<caf::reacts_to<m::Problems>, caf::reacts_to<m::ProblemTick>,
+                     caf::replies_to<m::ProblemsQuery>::with<m::ProblemList>>;
+
+problem_list_actor spawn_problem_list(caf::actor_system& system, monitor_needs needs);
 
 }  // namespace troupe::actors::problems

@@ -30,8 +30,8 @@ std::optional<m::Problem> public_cause(const m::Problem& hidden) {
 
 class list_request : public std::enable_shared_from_this<list_request> {
  public:
-  list_request(caf::event_based_actor& self, const monitor_needs& needs, m::ProblemsQuery query,
-               own_view own)
+  list_request(problem_monitor_actor::base& self, const monitor_needs& needs,
+               m::ProblemsQuery query, own_view own)
       : self_(self),
         needs_(needs),
         query_(std::move(query)),
@@ -137,7 +137,7 @@ class list_request : public std::enable_shared_from_this<list_request> {
     return make_list(root_causes(std::move(found)), source);
   }
 
-  caf::event_based_actor& self_;
+  problem_monitor_actor::base& self_;
   const monitor_needs& needs_;
   m::ProblemsQuery query_;
   own_view own_;
@@ -148,8 +148,9 @@ class list_request : public std::enable_shared_from_this<list_request> {
 
 }  // namespace
 
-caf::result<m::ProblemList> fetch_list(caf::event_based_actor& self, const monitor_needs& needs,
-                                       m::ProblemsQuery query, own_view own) {
+caf::result<m::ProblemList> fetch_list(problem_monitor_actor::base& self,
+                                       const monitor_needs& needs, m::ProblemsQuery query,
+                                       own_view own) {
   return std::make_shared<list_request>(self, needs, std::move(query), std::move(own))->start();
 }
 

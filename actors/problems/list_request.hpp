@@ -4,7 +4,7 @@
 #include <chrono>
 #include <utility>
 
-#include <caf/event_based_actor.hpp>
+#include <caf/typed_event_based_actor.hpp>
 
 #include "actors/problems/monitor_actor.hpp"
 #include "actors/runtime/errors.hpp"
@@ -16,7 +16,7 @@ inline constexpr std::chrono::milliseconds request_timeout{4000};
 
 // Calls `then` once, with an m::result<Response>.
 template <class Response, class Request, class Then>
-void ask(caf::event_based_actor& self, const caf::actor& whom, Request request, Then then) {
+void ask(problem_monitor_actor::base& self, const caf::actor& whom, Request request, Then then) {
   if constexpr (requires { request.context(); })  // less, so that the router's reason arrives
     request.mutable_context()->set_patience_ms((request_timeout - 500ms).count());
   self.request(whom, request_timeout, std::move(request))
@@ -35,7 +35,8 @@ struct own_view {
 };
 
 // Fails only if the token is refused. `needs` lives as long as `self` handles responses.
-caf::result<m::ProblemList> fetch_list(caf::event_based_actor& self, const monitor_needs& needs,
-                                       m::ProblemsQuery query, own_view own);
+caf::result<m::ProblemList> fetch_list(problem_monitor_actor::base& self,
+                                       const monitor_needs& needs, m::ProblemsQuery query,
+                                       own_view own);
 
 }  // namespace troupe::actors::problems

@@ -7,8 +7,8 @@
 
 #include <caf/actor_clock.hpp>
 #include <caf/actor_registry.hpp>
-#include <caf/event_based_actor.hpp>
 #include <caf/stateful_actor.hpp>
+#include <caf/typed_event_based_actor.hpp>
 
 #include "actors/problems/agent_reports.hpp"
 #include "actors/problems/cluster_rules.hpp"
@@ -33,13 +33,12 @@ constexpr auto interval_per_edge = 20ms;  // bounds the share of a core in a lar
 
 class monitor_state {
  public:
-  using pointer = caf::stateful_actor<monitor_state>*;
+  using pointer = problem_monitor_actor::stateful_pointer<monitor_state>;
   static constexpr const char* name = "problem_monitor";
 
   explicit monitor_state(pointer self) : self_(self) {}
-  ~monitor_state() { self_->system().registry().erase(monitor_name); }
 
-  caf::behavior start(monitor_needs needs) {
+  problem_monitor_actor::behavior_type start(monitor_needs needs) {
     needs_ = std::move(needs);
     if (is_server()) {
       list_ = spawn_problem_list(self_->system(), needs_);
@@ -280,7 +279,7 @@ class monitor_state {
 
   pointer self_;
   monitor_needs needs_;
-  caf::actor list_;                         // of a server
+  problem_list_actor list_;                 // of a server
   std::map<std::string, steady_time> due_;  // by source; max(): a request is under way
   problem_sources own_;
   problem_sources cluster_;
@@ -298,13 +297,10 @@ class monitor_state {
 
 }  // namespace
 
-caf::actor spawn_problem_monitor(caf::actor_system& system, monitor_needs needs) {
-  auto monitor =
-      spawn_metered(system, [needs = std::move(needs)](monitor_state::pointer self) mutable {
-        return self->state.start(std::move(needs));
-      });
-  system.registry().put(monitor_name, caf::actor_cast<caf::strong_actor_ptr>(monitor));
-  return monitor;
+problem_monitor_actor spawn_problem_monitor(caf::actor_system& system, monitor_needs needs) {
+  return spawn_metered(system, [needs = std::move(needs)](monitor_state::pointer self) mutable {
+    return self->state.start(std::move(needs));
+  });
 }
 
 }  // namespace troupe::actors::problems

@@ -7,16 +7,13 @@
 #include <vector>
 
 #include <caf/actor.hpp>
-#include <caf/atom.hpp>
 
 #include "actors/problems/agent_rules.hpp"
+#include "actors/problems/interface.hpp"
 #include "actors/runtime/authorize.hpp"
 #include "actors/runtime/leadership.hpp"
 
 namespace troupe::actors::problems {
-
-// In the actor system's registry: the routers start before it.
-inline constexpr auto monitor_name = caf::atom("problems");
 
 struct monitor_needs {
   std::string datacenter;
@@ -38,6 +35,6 @@ struct monitor_needs {
   bool has_peering = false;
 };
 
-caf::actor spawn_problem_monitor(caf::actor_system& system, monitor_needs needs);
+problem_monitor_actor spawn_problem_monitor(caf::actor_system& system, monitor_needs needs);
 
 }  // namespace troupe::actors::problems

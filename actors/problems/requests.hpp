@@ -10,14 +10,14 @@ namespace troupe::actors {
 // Any server responds, and filters the list. Overload is one of its problems, so no rate limit
 // applies.
 template <>
-struct rule<m::ProblemsQuery> : answered<m::ProblemList, answerer::router>, shows_what_may_be_seen {
+struct rule<m::ProblemsQuery> : answered<m::ProblemList, answerer::problem_monitor>,
+                                shows_what_may_be_seen {
   static constexpr rate_class rate = rate_class::exempt;
   static bool is_rate_limited(const m::ProblemsQuery& /*request*/) { return false; }
-  static bool route(m::ProblemsQuery& request, router::router_state& router);
 };
 
 template <>
-struct rule<m::AgentProblemReport> : answered<m::Problems, answerer::router> {
+struct rule<m::AgentProblemReport> : answered<m::Problems, answerer::problem_monitor> {
   static bool is_for_the_leader(const m::AgentProblemReport& /*request*/) { return true; }
   static m::result<void> permit(const m::AgentProblemReport& request, const asking& who) {
     return authorize_name_write(who.by, resource::node, request.node());
@@ -30,7 +30,6 @@ struct rule<m::AgentProblemReport> : answered<m::Problems, answerer::router> {
   static bool is_rate_limited(const m::AgentProblemReport& /*request*/) { return false; }
   static early_response<answer> settle(m::AgentProblemReport& request,
                                        const router::settling& here);
-  static bool route(m::AgentProblemReport& request, router::router_state& router);
 };
 
 using problem_requests = request_list<m::ProblemsQuery, m::AgentProblemReport>;

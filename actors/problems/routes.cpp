@@ -1,13 +1,8 @@
-// Registers the requests of the problem list, and passes them to this server's monitor.
-#include <utility>
-
-#include <caf/actor_registry.hpp>
-
+// Registers the requests of the problem list.
 #include "actors/problems/agent_reports.hpp"
-#include "actors/problems/monitor_actor.hpp"
+#include "actors/problems/interface.hpp"
 #include "actors/problems/requests.hpp"
 #include "actors/rpc/request_types.hpp"
-#include "actors/rpc/router/registered_actor.hpp"
 
 namespace troupe::actors {
 
@@ -17,10 +12,6 @@ constexpr std::size_t report_bytes_max = std::size_t{256} << 10;
 
 }  // namespace
 
-bool rule<m::ProblemsQuery>::route(m::ProblemsQuery& request, router::router_state& router) {
-  return router::pass_to_registered(problems::monitor_name, request, router);
-}
-
 early_response<m::Problems> rule<m::AgentProblemReport>::settle(m::AgentProblemReport& request,
                                                                 const router::settling& here) {
   if (request.problems_size() > problems::reported_max || request.ByteSizeLong() > report_bytes_max)
@@ -28,11 +19,6 @@ early_response<m::Problems> rule<m::AgentProblemReport>::settle(m::AgentProblemR
   if (auto own = router::check_sent_by(request.context(), request.node(), here); !own)
     return own.error();
   return std::nullopt;
-}
-
-bool rule<m::AgentProblemReport>::route(m::AgentProblemReport& request,
-                                        router::router_state& router) {
-  return router::pass_to_registered(problems::monitor_name, request, router);
 }
 
 template void add_request_types<problem_requests>(request_types& all);

@@ -61,4 +61,9 @@ using raft_servers_actor = raft_peer_actor::extend<
     caf::replies_to<m::FinalizeUpgrade>::with<m::RaftServersChanged>,
     caf::replies_to<m::TransferRaftLeadership>::with<m::RaftLeadershipTransferred>>;
 
+template <>
+struct handler<answerer::raft_peer> : std::type_identity<raft_peer_actor> {};
+template <>
+struct handler<answerer::log> : std::type_identity<raft_peer_actor> {};
+
 }  // namespace troupe::actors

@@ -41,7 +41,7 @@ struct raft_threads : handoff_pool {
 };
 
 struct raft_group_needs {
-  raft_threads* threads = nullptr;  // outlives the actors
+  handoff_pool* threads = nullptr;  // outlives the actors
   raft_storage storage;
   // `configuration`: the servers of the first start; what the state recorded since takes its place.
   raft_options options;

@@ -84,8 +84,11 @@ caf::result<m::CommandResult> raft_peer_state::on_propose(const m::Propose& requ
                                                        patience_passed_on(patience_of(request)));
   tell_time();
   const auto offset = std::exchange(proposed_bytes_, proposed_bytes_ + data->size());
+  std::optional<messages::term> only_in;
+  if (request.command().session_destroy().is_expired())
+    only_in = core_->status().role == role_name::leader ? core_->status().term : messages::term{};
   propose({*std::move(data), promise, now() + hold, metrics_->time_of(request.command()), now(),
-           storage::needed_vocabulary(request.command()), offset});
+           storage::needed_vocabulary(request.command()), offset, only_in});
   flush_soon();
   return promise;
 }
@@ -120,6 +123,8 @@ void raft_peer_state::propose(held_proposal wanted) {
       held_proposals_.push_back(std::move(wanted));
     return;
   }
+  if (wanted.only_in && wanted.only_in != status.term)
+    return refuse(wanted.promise, {errc::not_leader, ""});
   if (wanted.feature_level > core_->common_vocabulary())
     return refuse(wanted.promise, feature_level_refusal(wanted.feature_level));
   auto index = core_->propose(std::move(wanted.command));
@@ -137,10 +142,8 @@ void raft_peer_state::propose(held_proposal wanted) {
 void raft_peer_state::ask_read(read wanted) {
   const auto status = core_->status();
   if (status.role != role_name::leader) {
-    if (wanted.forwarded)
+    if (wanted.forwarded || wanted.leadership_only)
       refuse(wanted.promise, {errc::not_leader, status.leader ? status.leader->value : ""});
-    else if (status.leader && wanted.leadership_only)
-      refuse(wanted.promise, no_leader());
     else if (status.leader && now() >= wanted.not_before)
       ask_leader(status.leader->value, std::move(wanted));
     else

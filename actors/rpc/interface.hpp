@@ -42,14 +42,12 @@ using catalog_actor = reader_handle<answerer::catalog>;
 // Every other feature's tables.
 using state_reader_actor = reader_handle<answerer::state_reader>;
 
-// Whether an actor's interface has these requests, with the responses that their rules name. An
-// interface spells them out, so that including it does not mean depending on all of the rules.
-template <class Actor, class Requests>
-inline constexpr bool answers_all = false;
-template <class Actor, class... Requests>
-inline constexpr bool answers_all<Actor, request_list<Requests...>> = std::is_convertible_v<
-    Actor,
-    caf::typed_actor<typename caf::replies_to<Requests>::template with<answer_to<Requests>>...>>;
+// The handle type of an answerer. A feature specializes it in its interface.hpp, and a rule does
+// not compile unless that type takes its request.
+template <answerer who>
+struct handler : std::type_identity<reader_handle<who>> {};
+template <answerer who>
+using handler_actor = typename handler<who>::type;
 
 namespace detail {
 

@@ -34,6 +34,9 @@ enum class answerer : std::uint8_t {
   raft_peer,
   pools,
   archives,
+  problem_monitor,
+  cluster_monitor,
+  lookup,  // also on a client agent
   // Of the leader.
   log,
   session_keeper,
@@ -41,6 +44,7 @@ enum class answerer : std::uint8_t {
   coordinates,
   node_excluder,
   check_coordinator,
+  peering,
   // The router itself, of whichever node.
   router,
 };
@@ -128,14 +132,5 @@ constexpr request_list<Some..., More...> operator+(request_list<Some...> /*some*
                                                    request_list<More...> /*more*/) {
   return {};
 }
-
-template <answerer who, class... Requests>
-auto select_requests(request_list<Requests...> /*all*/) {
-  return (request_list<>{} + ... +
-          std::conditional_t<rule<Requests>::by == who, request_list<Requests>, request_list<>>{});
-}
-// Those of a list that one answerer answers.
-template <answerer who, class List>
-using requests_for = decltype(select_requests<who>(List{}));
 
 }  // namespace troupe::actors

@@ -32,7 +32,6 @@ class request_type {
     rate_class rate;
     bool shared;  // identical requests share a response
     bool authorizes_first;
-    bool responds_before_commit;
   };
 
   explicit request_type(constants given) : is(given) {}
@@ -48,6 +47,10 @@ class request_type {
   virtual const m::QueryMeta* meta(const message& response) const = 0;
   virtual std::chrono::milliseconds timeout(const message& request) const = 0;
   virtual bool blocks(const message& request) const = 0;
+  // Into one request for each source, which passes the stages in its place.
+  virtual bool is_split(const message& request) const = 0;
+  // Its caller has a failover or a cached result, or reports the outage, and wants to know soon.
+  virtual bool has_fallback(const message& request) const = 0;
 
   // The steps of a request, in order. README.md describes each.
   virtual void on_receive(message& request, const std::vector<std::string>& proven_names) const = 0;

@@ -17,8 +17,13 @@ namespace troupe::actors {
 
 template <class Rule>
 concept authorizes_first = Rule::authorizes_first;
-template <class Rule>
-concept responds_before_commit = Rule::responds_before_commit;
+
+template <class Request, answerer Who = rule<Request>::by>
+concept is_handled =
+    Who <= answerer::state_reader ||
+    std::is_convertible_v<
+        handler_actor<Who>,
+        caf::typed_actor<typename caf::replies_to<Request>::template with<answer_to<Request>>>>;
 
 template <class Request>
 class request_type_of final : public request_type {
@@ -29,7 +34,7 @@ class request_type_of final : public request_type {
   request_type_of()
       : request_type({&Request::default_instance(), &response_type::default_instance(), traits::by,
                       traits::again, rate(), reads::may_be_shared<Request>,
-                      authorizes_first<traits>, responds_before_commit<traits>}) {}
+                      authorizes_first<traits>}) {}
 
   const m::RequestContext& context(const message& request) const override {
     return as(request).context();
@@ -59,6 +64,15 @@ class request_type_of final : public request_type {
     return patience_of(as(request));
   }
   bool blocks(const message& request) const override { return wait_of(as(request)).count() > 0; }
+  bool is_split(const message& request) const override {
+    const auto* read = options(request);
+    return read != nullptr && !read->lookup().sources().empty();
+  }
+  bool has_fallback(const message& request) const override {
+    const auto* read = options(request);
+    return context(request).this_node() ||
+           (read != nullptr && (read->has_lookup() || read->has_follow() || read->has_cache()));
+  }
 
   void on_receive(message& request, const std::vector<std::string>& proven_names) const override {
     if constexpr (requires { &traits::on_receive; })
@@ -118,8 +132,8 @@ class request_type_of final : public request_type {
       return traits::route(as(request), router);
     } else {
       static_assert(
-          traits::by != answerer::router || requires { &traits::settle; },
-          "no handler for this request");
+          is_handled<Request> || (traits::by == answerer::router && requires { &traits::settle; }),
+          "no handler for this request: is its interface.hpp included?");
       return false;
     }
   }
@@ -127,7 +141,7 @@ class request_type_of final : public request_type {
     if constexpr (requires { &traits::without_handler; })
       return traits::without_handler();
     else
-      return {m::errc::no_leader, "No cluster leader"};
+      return {m::errc::not_sent, "the server is starting or stopping"};
   }
   void read(const message& request, reads::reader_actor& reader) const override {
     if constexpr (traits::by <= answerer::state_reader)

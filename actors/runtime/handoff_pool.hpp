@@ -22,12 +22,12 @@ class handoff_pool {
  public:
   // Starts the threads. To be destroyed after its actors have exited, and before the actor system.
   handoff_pool(caf::actor_system& system, std::size_t actors);
-  ~handoff_pool();
+  virtual ~handoff_pool();
   handoff_pool(const handoff_pool&) = delete;
   handoff_pool& operator=(const handoff_pool&) = delete;
 
-  // From any thread. Takes over one reference.
-  void schedule(caf::resumable* actor);
+  // From any thread. Takes over one reference. A simulation has no threads, and overrides it.
+  virtual void schedule(caf::resumable* actor);
 
  private:
   struct worker;

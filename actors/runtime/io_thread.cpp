@@ -17,6 +17,7 @@
 #include "actors/runtime/bell.hpp"
 #include "actors/runtime/side_threads.hpp"
 #include "actors/runtime/thread_heap.hpp"
+#include "actors/runtime/virtual_clock.hpp"
 #include "actors/runtime/watchdog/thread_watch.hpp"
 
 namespace troupe::actors {
@@ -107,6 +108,8 @@ void io_thread::post(std::function<void()> work) {
 }
 
 void io_thread::post_after(std::chrono::nanoseconds delay, std::function<void()> work) {
+  if (auto* clock = virtual_clock::installed)
+    return clock->post_after(*this, delay, std::move(work));
   auto timer = std::make_shared<boost::asio::steady_timer>(parts_->io, delay);
   timer->async_wait([timer, work = std::move(work)](const boost::system::error_code& cancelled) {
     if (!cancelled)
@@ -115,7 +118,10 @@ void io_thread::post_after(std::chrono::nanoseconds delay, std::function<void()>
 }
 
 void io_thread::run_beside(std::function<void()> work, std::function<void()> done) {
-  parts_->beside.run(std::move(work), std::move(done));
+  if (virtual_clock::installed == nullptr)
+    return parts_->beside.run(std::move(work), std::move(done));
+  work();
+  post(std::move(done));
 }
 
 void io_thread::schedule(caf::resumable* actor) {

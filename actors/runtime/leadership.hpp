@@ -16,9 +16,15 @@
 
 namespace troupe::actors {
 
+class seen_state;
+
 class leadership {
  public:
   using clock = elapsed_clock;
+
+  leadership();  // with process_seen_state()
+  explicit leadership(seen_state& of_node) : seen_(&of_node) {}
+  seen_state& seen() const { return *seen_; }
 
   // -- written by raft_peer ------------------------------------------------
 
@@ -117,6 +123,7 @@ class leadership {
   }
 
  private:
+  seen_state* seen_;
   std::atomic<clock::time_point> lease_until_{clock::time_point::min()};
   std::atomic<clock::time_point> current_at_{clock::time_point::max()};
   std::atomic<bool> leads_{false};

@@ -151,6 +151,8 @@ seen_state& process_seen_state() {
   return one;
 }
 
+leadership::leadership() : leadership(process_seen_state()) {}
+
 history::report report_of(const messages::ServerState& state) {
   using std::chrono::milliseconds;
   const auto stake = static_cast<history::stake>(state.stake());
@@ -183,7 +185,7 @@ bool is_outdated(const leadership& server) {
 
 bool lags_behind_leader(const leadership& server) {
   return !server.leads() && is_outdated(server) &&
-         (server.leader_known() || !process_seen_state().relay().empty());
+         (server.leader_known() || !server.seen().relay().empty());
 }
 
 void describe_state(const leadership& server, messages::ServerState& out) {
@@ -199,7 +201,7 @@ void describe_state(const leadership& server, messages::ServerState& out) {
   set_log_mark(out, facts.log);
   out.set_has_rival(server.has_rival());
   out.clear_ran_beside();
-  for (const auto other : process_seen_state().ran_beside(facts.claim)) {
+  for (const auto other : server.seen().ran_beside(facts.claim)) {
     auto& added = *out.add_ran_beside();
     added.set_cluster_id(other.cluster);
     added.set_generation(other.generation);
@@ -208,7 +210,7 @@ void describe_state(const leadership& server, messages::ServerState& out) {
   out.set_incomplete(!server.is_complete());
   out.set_cluster_id(server.cluster_id());
   out.set_generation(server.generation());
-  const auto relayed = process_seen_state().relayed_index();
+  const auto relayed = server.seen().relayed_index();
   out.set_policy_index(relayed > server.shown_index() ? relayed : server.policy_index());
   out.set_lag_ms(std::max<std::int64_t>(server.last_contact().count(), 0));
 }

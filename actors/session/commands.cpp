@@ -5,6 +5,7 @@
 
 #include "actors/rpc/router/router_actor.hpp"
 #include "actors/rpc/stored_rows.hpp"
+#include "actors/session/interface.hpp"
 #include "storage/catalog/tables.hpp"
 #include "storage/session/read_session.hpp"
 
@@ -44,7 +45,7 @@ m::result<void> command_rule<m::SessionCreate>::permit(const m::SessionCreate& c
 }
 
 bool command_rule<m::SessionCreate>::route(m::Propose& request, router::router_state& router) {
-  router.delegate(router.needs().handlers[answerer::session_keeper], std::move(request));
+  router.delegate(router.handler<answerer::session_keeper>(), std::move(request));
   return true;
 }
 
@@ -62,7 +63,7 @@ m::result<void> command_rule<m::SessionDestroy>::permit(const m::SessionDestroy&
 }
 
 bool command_rule<m::SessionDestroy>::route(m::Propose& request, router::router_state& router) {
-  router.delegate(router.needs().handlers[answerer::session_keeper], std::move(request));
+  router.delegate(router.handler<answerer::session_keeper>(), std::move(request));
   return true;
 }
 

@@ -20,4 +20,7 @@ using session_keeper_actor =
 
 static_assert(are_told_who_asks<session_keeper_actor>);
 
+template <>
+struct handler<answerer::session_keeper> : std::type_identity<session_keeper_actor> {};
+
 }  // namespace troupe::actors

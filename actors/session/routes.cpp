@@ -11,9 +11,6 @@ m::result<void> rule<m::SessionRenew>::permit(const m::SessionRenew& request, co
   return permit_session(request.id(), who);
 }
 
-static_assert(
-    answers_all<session_keeper_actor, requests_for<answerer::session_keeper, session_requests>>);
-
 template void add_request_types<session_requests>(request_types& all);
 
 }  // namespace troupe::actors

@@ -1,6 +1,7 @@
 #include "actors/session/session_keeper_actor.hpp"
 
 #include <algorithm>
+#include <map>
 #include <optional>
 #include <string_view>
 #include <utility>
@@ -127,45 +128,48 @@ class session_keeper_state {
 
   // -- renewals --------------------------------------------------------------------
 
-  // The round makes sure that it is the leader whose count starts anew, and waits for there to be
-  // one.
+  // The round makes sure that it is the leader whose count starts anew.
   caf::result<m::Sessions> on_renew(const std::string& id) {
     core_.renew(id, now());  // it must not expire while the confirmation is pending
     m::ReadIndexQuery confirmation;
     confirmation.set_leadership_only(true);
-    auto promise = self_->make_response_promise<m::Sessions>();
+    const auto number = ++last_renewal_;
+    const auto promise = renewing_[number] = self_->make_response_promise<m::Sessions>();
     self_->request(needs_.raft_peer, needs_.hold_timeout + answer_margin, std::move(confirmation))
         .then(
-            [this, id, promise, since = now()](const m::ReadIndexReply&) mutable {
+            [this, id, number, since = now()](const m::ReadIndexReply&) {
               renewals_->add(now() - since);
               auto found = renewed(id);
-              if (!found)
-                promise.deliver(to_caf(found.error()));
-              else if (found->sessions().empty())
-                confirm_absence(id, promise);
+              if (found && found->sessions().empty())
+                confirm_absence(id, number);
               else
-                promise.deliver(*std::move(found));
+                end_renewal(number, std::move(found));
             },
-            [promise](const caf::error& why) mutable { promise.deliver(why); });
+            [this, number](const caf::error& why) { end_renewal(number, from_caf(why)); });
     return promise;
   }
 
   // A follower may already show a session that this server has yet to apply, as after a restore.
   // The router could not authorize the caller for it, so the sender must retry.
-  void confirm_absence(const std::string& id, caf::typed_response_promise<m::Sessions> promise) {
+  void confirm_absence(const std::string& id, std::uint64_t number) {
     self_->request(needs_.raft_peer, needs_.hold_timeout + answer_margin, m::ReadIndexQuery{})
         .then(
-            [this, id, promise](const m::ReadIndexReply&) mutable {
-              const auto found = renewed(id);
-              if (!found)
-                promise.deliver(to_caf(found.error()));
-              else if (found->sessions().empty())
-                promise.deliver(m::Sessions{});
-              else
-                promise.deliver(to_caf(
-                    {m::errc::no_leader, "No cluster leader", m::error_reason::state_behind}));
+            [this, id, number](const m::ReadIndexReply&) {
+              auto found = renewed(id);
+              if (found && !found->sessions().empty())
+                found = m::failure{m::errc::no_leader, "No cluster leader",
+                                   m::error_reason::state_behind};
+              end_renewal(number, std::move(found));
             },
-            [promise](const caf::error& why) mutable { promise.deliver(why); });
+            [this, number](const caf::error& why) { end_renewal(number, from_caf(why)); });
+  }
+
+  void end_renewal(std::uint64_t number, m::result<m::Sessions> outcome) {
+    auto waiting = renewing_.extract(number);
+    if (waiting && outcome)
+      waiting.mapped().deliver(*std::move(outcome));
+    else if (waiting)
+      waiting.mapped().deliver(to_caf(outcome.error()));
   }
 
   m::result<m::Sessions> renewed(const std::string& id) {
@@ -194,6 +198,9 @@ class session_keeper_state {
     if (change.is_leader() == core_.leads() && change.term() == term_)
       return;
     term_ = change.term();
+    // They may be waiting for a stalled disk, while the next leader could respond.
+    while (core_.leads() && !renewing_.empty())
+      end_renewal(renewing_.begin()->first, m::failure{m::errc::not_leader, ""});
     if (change.is_leader())
       core_.lead({}, now());
     else
@@ -306,6 +313,8 @@ class session_keeper_state {
   gauge_metric* active_ = nullptr;
   sample_metric* invalidations_ = nullptr;
   sample_metric* renewals_ = nullptr;
+  std::map<std::uint64_t, caf::typed_response_promise<m::Sessions>> renewing_;
+  std::uint64_t last_renewal_ = 0;
   std::uint64_t term_ = 0;
   time_point reload_due_ = time_point::max();  // after a failed read
   next_tick<m::SessionTick> tick_;

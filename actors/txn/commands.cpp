@@ -7,6 +7,7 @@
 #include "actors/catalog/catalog_permissions.hpp"
 #include "actors/rpc/router/router_actor.hpp"
 #include "actors/rpc/stored_rows.hpp"
+#include "actors/session/interface.hpp"
 #include "actors/txn/txn_validation.hpp"
 #include "messages/error_reason.hpp"
 #include "messages/failure_text.hpp"
@@ -102,7 +103,7 @@ early_response<m::CommandResult> command_rule<m::Txn>::refuse(const m::Txn& comm
 bool command_rule<m::Txn>::route(m::Propose& request, router::router_state& router) {
   const auto& given = router.needs();
   if (!given.access) {
-    router.delegate(given.handlers[answerer::session_keeper], std::move(request));
+    router.delegate(router.handler<answerer::session_keeper>(), std::move(request));
     return true;
   }
   const auto who = given.access->find(request.context());
@@ -111,7 +112,7 @@ bool command_rule<m::Txn>::route(m::Propose& request, router::router_state& rout
     return true;
   }
   auto response = router.make_response_promise<m::CommandResult>();
-  router.request(given.handlers[answerer::session_keeper], caf::infinite, std::move(request))
+  router.request(router.handler<answerer::session_keeper>(), caf::infinite, std::move(request))
       .then(
           [response, by = *who](m::CommandResult& outcome) mutable {
             filter_txn_results(*by, *outcome.mutable_txn());

@@ -155,7 +155,7 @@ void simulated_agent::on_refused(const std::shared_ptr<forwarded>& request, cons
   if (why.code == errc::not_leader && servers_.learned_leader(why.detail))
     return send(request);
   if (why.code != errc::not_leader && actors::router::is_server_fault(why))
-    servers_.failed(by, now);
+    servers_.failed(by);
   using since = retry_schedule::since;
   const auto pause =
       request->schedule.on_failed(now, why.code == errc::no_leader ? since::sent : since::now);

@@ -160,6 +160,8 @@ Query dns_lane::read_query(const lookup& sent) const {
   if (settings_.allow_stale) {
     options.set_consistency(m::STALE);
     options.set_max_stale_ms(settings_.max_stale.count());
+    if (!query.context().datacenter().empty())  // a resolver would not wait out a stalled link
+      options.mutable_cache();
   }
   return query;
 }

@@ -13,7 +13,6 @@ from support.agent import wait_for
 
 
 def check_requests(node, session, key):
-    # A write on a connection that has not timed out yet would wait for it; a renewal is repeated.
     assert node.put(f"/v1/session/renew/{session}", None, 15).status == 200
     assert [node.put(f"/v1/kv/{key}/{n}?acquire={session}", n, 15).text for n in range(5)] == ["true"] * 5
     assert node.put(f"/v1/kv/{key}?cas=0", 1, 15).text == "true"
@@ -21,6 +20,10 @@ def check_requests(node, session, key):
     assert ask(node, "PUT", "/v1/kv/denied", "anonymous").status == 403
     assert node.put("/v1/agent/service/register", {"Name": key}, 15).status == 200
     wait_for(lambda: node.get(f"/v1/catalog/service/{key}", 15).json(), what="the agent's own write")
+
+
+def is_connected(client, server):
+    return bool(client.network.run("ss", "-Htn", "state", "established", f"dst {server.address}:8300"))
 
 
 @pytest.fixture
@@ -37,6 +40,8 @@ def test_a_client_needs_only_one_server(datacenter):
     for count in (1, 2):
         for number, unreachable in enumerate(itertools.combinations(datacenter.servers, count)):
             block(client, *unreachable)
+            # A write on a connection that has not timed out yet would wait for it.
+            wait_for(lambda cut=unreachable: not any(is_connected(client, server) for server in cut), 15, 0.1, "the links' timeout")
             check_requests(client, session, f"cut-{count}-{number}")
 
 
@@ -65,3 +70,12 @@ def test_a_follower_serves_its_own_api_through_the_others(datacenter, fault):
         assert [watch.result().text for watch in watches] == ["2"] * 3
     follower.slow_disk(0)  # a registration needs its disk
     check_requests(follower, session, "own")
+
+
+def test_a_follower_that_is_cut_from_the_leader_follows_central_configuration(datacenter):
+    leader, follower = datacenter.leader(), datacenter.followers()[0]
+    assert follower.put("/v1/agent/service/register", {"Name": "web", "Port": 80, "Connect": {"SidecarService": {}}}).status == 200
+    block(follower, leader)
+    for protocol in ("http", "grpc"):
+        assert leader.put("/v1/config", {"Kind": "service-defaults", "Name": "web", "Protocol": protocol}).status == 200
+        wait_for(lambda: f'"{protocol}"' in follower.get("/v1/agent/service/web-sidecar-proxy", 15).text, 20, what=protocol)  # noqa: B023

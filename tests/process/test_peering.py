@@ -17,6 +17,7 @@ from support.limits import counting
 from support.peering import establish, export, generate_token, leader_of, peer, read, server, servers, wait_for_state
 from support.peering_wire import Forwarder, PeerClient, changed_token, token_fields
 from support.ports import free_port
+from support.problems import all_clear
 
 AS_ROOT = {"X-Consul-Token": ROOT}
 METRICS = {"telemetry": {"prometheus_retention_time": "1h", "disable_hostname": True}}
@@ -365,4 +366,5 @@ def test_settings_that_turn_peering_off(agents):
     west.start()
     for method, path, body in (("GET", "/v1/peerings", None), ("POST", "/v1/peering/token", {"PeerName": "a"})):
         assert west.request(method, path, body).text == "peering must be enabled to use this endpoint"
+    all_clear(west)
     wait_for(lambda: "Connection refused" in read(east, "west")["StreamStatus"].get("Problem", ""), seconds=30)

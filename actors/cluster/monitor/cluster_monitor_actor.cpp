@@ -6,8 +6,8 @@
 #include <utility>
 #include <vector>
 
-#include <caf/event_based_actor.hpp>
 #include <caf/stateful_actor.hpp>
+#include <caf/typed_event_based_actor.hpp>
 
 #include "actors/cluster/monitor/discard.hpp"
 #include "actors/cluster/monitor/server_survey.hpp"
@@ -43,13 +43,12 @@ constexpr auto bootstrap_probation = 60s;
 
 class cluster_monitor_state {
  public:
-  using pointer = caf::stateful_actor<cluster_monitor_state>*;
+  using pointer = cluster_monitor_actor::stateful_pointer<cluster_monitor_state>;
   static constexpr const char* name = "cluster_monitor";
 
   explicit cluster_monitor_state(pointer self) : self_(self) {}
-  ~cluster_monitor_state() { self_->system().registry().erase(registered_name); }
 
-  caf::behavior start(dependencies given) {
+  cluster_monitor_actor::behavior_type start(dependencies given) {
     with_ = std::move(given);
     started_ = now();
     if (with_.server != nullptr)
@@ -347,13 +346,11 @@ class cluster_monitor_state {
 
 }  // namespace
 
-caf::actor spawn_cluster_monitor(caf::actor_system& system, dependencies given) {
-  auto monitor = spawn_metered(
-      system, [given = std::move(given)](cluster_monitor_state::pointer self) mutable {
-        return self->state.start(std::move(given));
-      });
-  system.registry().put(registered_name, caf::actor_cast<caf::strong_actor_ptr>(monitor));
-  return monitor;
+cluster_monitor_actor spawn_cluster_monitor(caf::actor_system& system, dependencies given) {
+  return spawn_metered(system,
+                       [given = std::move(given)](cluster_monitor_state::pointer self) mutable {
+                         return self->state.start(std::move(given));
+                       });
 }
 
 }  // namespace troupe::actors::cluster_monitor

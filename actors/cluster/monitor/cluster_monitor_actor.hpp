@@ -6,9 +6,10 @@
 #include <string>
 
 #include <caf/actor.hpp>
-#include <caf/atom.hpp>
 
+#include "actors/cluster/interface.hpp"
 #include "actors/cluster/monitor/server_survey.hpp"
+#include "actors/gossip_member/interface.hpp"
 #include "actors/rpc/transport/link_directory.hpp"
 #include "actors/runtime/authorize.hpp"
 #include "actors/runtime/leadership.hpp"
@@ -16,16 +17,13 @@
 
 namespace troupe::actors::cluster_monitor {
 
-// In the actor system's registry: the routers start before it.
-inline constexpr auto registered_name = caf::atom("cluster");
-
 struct dependencies {
   std::string datacenter;
   std::string node;
   std::string id;
   access_rules access;
   std::shared_ptr<const link::link_directory> servers;
-  caf::actor pool;
+  gossip_member_actor pool;
   std::function<std::size_t()> pool_members;
   // Of a server.
   leadership* server = nullptr;
@@ -39,6 +37,6 @@ struct dependencies {
   std::function<void()> give_up;
 };
 
-caf::actor spawn_cluster_monitor(caf::actor_system& system, dependencies given);
+cluster_monitor_actor spawn_cluster_monitor(caf::actor_system& system, dependencies given);
 
 }  // namespace troupe::actors::cluster_monitor

@@ -7,7 +7,6 @@
 #include <vector>
 
 #include "actors/cluster/requests.hpp"
-#include "actors/rpc/router/registered_actor.hpp"
 #include "actors/runtime/errors.hpp"
 #include "actors/runtime/freshness.hpp"
 #include "actors/runtime/own_request.hpp"
@@ -21,7 +20,7 @@ namespace {
 
 class discard_request : public std::enable_shared_from_this<discard_request> {
  public:
-  discard_request(caf::event_based_actor& self, caf::actor raft_peer,
+  discard_request(cluster_monitor_actor::base& self, caf::actor raft_peer,
                   std::vector<link::server_link> servers, m::DiscardCluster request)
       : self_(self),
         raft_peer_(std::move(raft_peer)),
@@ -103,7 +102,7 @@ class discard_request : public std::enable_shared_from_this<discard_request> {
 
   void fail(std::string why) { response_.deliver(to_caf({m::errc::conflict, std::move(why)})); }
 
-  caf::event_based_actor& self_;
+  cluster_monitor_actor::base& self_;
   caf::actor raft_peer_;
   std::vector<link::server_link> servers_;
   m::DiscardCluster request_;
@@ -114,7 +113,7 @@ class discard_request : public std::enable_shared_from_this<discard_request> {
 
 }  // namespace
 
-caf::result<m::ClusterDiscarded> discard_cluster(caf::event_based_actor& self,
+caf::result<m::ClusterDiscarded> discard_cluster(cluster_monitor_actor::base& self,
                                                  const dependencies& with,
                                                  const server_survey& survey,
                                                  m::DiscardCluster request) {
@@ -149,11 +148,3 @@ caf::result<m::ClusterDiscarded> discard_cluster(caf::event_based_actor& self,
 }
 
 }  // namespace troupe::actors::cluster_monitor
-
-namespace troupe::actors {
-
-bool rule<m::DiscardCluster>::route(m::DiscardCluster& request, router::router_state& router) {
-  return router::pass_to_registered(cluster_monitor::registered_name, request, router);
-}
-
-}  // namespace troupe::actors

@@ -1,7 +1,7 @@
 // The leader's part in `operator cluster discard`.
 #pragma once
 
-#include <caf/event_based_actor.hpp>
+#include <caf/typed_event_based_actor.hpp>
 
 #include "actors/cluster/monitor/cluster_monitor_actor.hpp"
 #include "actors/cluster/monitor/server_survey.hpp"
@@ -11,7 +11,7 @@ namespace troupe::actors::cluster_monitor {
 
 // Changes nothing unless every responding server of that cluster accepts the caller's token. Then
 // it adopts the own cluster, so that their agents follow. `with` lives as long as `self`.
-caf::result<m::ClusterDiscarded> discard_cluster(caf::event_based_actor& self,
+caf::result<m::ClusterDiscarded> discard_cluster(cluster_monitor_actor::base& self,
                                                  const dependencies& with,
                                                  const server_survey& survey,
                                                  m::DiscardCluster request);

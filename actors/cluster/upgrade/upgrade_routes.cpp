@@ -6,6 +6,7 @@
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
+#include "actors/cluster/interface.hpp"
 #include "actors/cluster/requests.hpp"
 #include "actors/rpc/router/router_actor.hpp"
 #include "actors/runtime/errors.hpp"
@@ -19,12 +20,12 @@ namespace {
 // `then` gets the status and the promise.
 template <class Promise, class Then>
 void with_upgrade_status(router::router_state& router, Promise response, Then then) {
-  if (!router.needs().handlers[answerer::autopilot]) {
+  if (!router.handler<answerer::autopilot>()) {
     response.deliver(to_caf({m::errc::no_leader, "No cluster leader"}));
     return;
   }
   router
-      .request(router.needs().handlers[answerer::autopilot], caf::infinite,
+      .request(router.handler<answerer::autopilot>(), caf::infinite,
                as_this_node<m::UpgradeStatusQuery>())
       .then([then = std::move(then),
              response](m::UpgradeStatus& status) mutable { then(status, response); },

@@ -1,7 +1,5 @@
 #include "actors/rpc/router/forwarded_request.hpp"
 
-#include <atomic>
-
 #include <caf/sec.hpp>
 
 #include "actors/rpc/router/router_actor.hpp"
@@ -9,7 +7,7 @@
 #include "actors/runtime/cancelled.hpp"
 #include "actors/runtime/errors.hpp"
 #include "actors/runtime/isolation.hpp"
-#include "actors/runtime/outside.hpp"
+#include "actors/runtime/query_ticket.hpp"
 #include "actors/runtime/seen_state.hpp"
 #include "messages/error_reason.hpp"
 #include "messages/failure_text.hpp"
@@ -50,13 +48,6 @@ std::uint64_t history_in(const m::QueryMeta& meta) {
   return meta.cluster_id() + meta.generation();
 }
 
-// Not from a router's generator: routers that share a connection may also share a seed. The random
-// start keeps agents apart, and an odd number is never 0.
-std::uint64_t new_query_ticket() {
-  static std::atomic<std::uint64_t> next = random_seed() | 1U;
-  return next.fetch_add(2, std::memory_order_relaxed);
-}
-
 }  // namespace
 
 forwarded_request::forwarded_request(router_state& router, caf::strong_actor_ptr keep,
@@ -76,7 +67,7 @@ forwarded_request::forwarded_request(router_state& router, caf::strong_actor_ptr
     history_ = router.history_of(datacenter_);
   if (search_ == nullptr)
     return;
-  epoch_ = process_seen_state().epoch(datacenter_);
+  epoch_ = router_.needs().seen->epoch(datacenter_);
   auto& context = request_.context();
   if (const auto generation = context.seen().generation(); generation >> epoch_shift != epoch_)
     context.clear_seen();
@@ -88,7 +79,7 @@ forwarded_request::forwarded_request(router_state& router, caf::strong_actor_ptr
 bool forwarded_request::follow_epoch() {
   if (search_ == nullptr)
     return false;
-  const auto epoch = process_seen_state().epoch(datacenter_);
+  const auto epoch = router_.needs().seen->epoch(datacenter_);
   if (std::exchange(epoch_, epoch) == epoch)
     return false;
   request_.context().clear_seen();
@@ -140,13 +131,13 @@ void forwarded_request::require_current_server() {
     return context.set_needs_current(request_.sender_has_choice() ||
                                      (!asked_->to_the_leader && !asked_->id.empty()));
   const bool takes_outdated = search_ != nullptr && search_->found_none();
-  context.set_needs_current(
-      search_ != nullptr ? !takes_outdated : router_.relays_read(request_) && !asked_->id.empty());
-  const auto* options = takes_outdated ? request_.options() : nullptr;
-  if (options == nullptr)
-    return;
-  const bool waits_for_leader = options->consistency() != m::STALE && request_.may_be_repeated();
-  if (options->min_index() == 0 && !waits_for_leader)
+  // Only a stale read can do with this server's own state while that is outdated.
+  const auto* read = request_.options();
+  const bool is_last_resort =
+      asked_->id.empty() && (read == nullptr || read->consistency() == m::STALE);
+  context.set_needs_current(search_ != nullptr ? !takes_outdated
+                                               : router_.relays_read(request_) && !is_last_resort);
+  if (!takes_outdated || !request_.may_be_repeated())
     return;
   if (context.ticket() == 0)
     context.set_ticket(new_query_ticket());
@@ -280,12 +271,10 @@ bool forwarded_request::may_be_repeated(errc why) const {
   }
 }
 
-// The others have a fallback: a failover, a cached result, or a report of the outage.
-bool forwarded_request::waits_out_stalls() {
-  const auto* options = request_.options();
-  return promise_.source() != keep_ && !request_.context().this_node() &&
-         (options == nullptr || (options->consistency() != m::STALE && !options->has_lookup() &&
-                                 !options->has_follow() && !options->cache().use()));
+// The router's own requests are parts of one that fails over.
+bool forwarded_request::waits_out_stalls() const {
+  return promise_.source() != keep_ &&
+         !request_.type().has_fallback(m::protobuf_in(request_.content()));
 }
 
 void forwarded_request::on_nobody(const messages::failure& why) {
@@ -308,12 +297,10 @@ void forwarded_request::on_refused(const std::string& by, messages::failure why)
     return;
   probes_ = history_ != 0;
   if (is_link_failure(why)) {
-    const bool timed_out = why.reason == m::error_reason::no_response;
-    if (timed_out)  // HTTP clients use this reason for their own connection
-      why.reason = {};
-    met_stall_ = met_stall_ || timed_out || why.code == errc::maybe_done;
+    met_stall_ =
+        met_stall_ || why.reason == m::error_reason::server_silent || why.code == errc::maybe_done;
     if (!router_.asks_other_datacenter(request_))
-      router_.servers().set_reachable(by, false, router_.now());
+      router_.servers().set_avoided(by, true, router_.now());
   }
   if (router_.relays_read(request_) && !by.empty() && may_be_repeated(why.code)) {
     tried_.push_back(by);
@@ -330,8 +317,14 @@ void forwarded_request::on_refused(const std::string& by, messages::failure why)
     router_.metrics().failed.add();
   if (why.code == errc::not_leader && router_.servers().learned_leader(why.detail))
     return send();
-  if (why.code != errc::not_leader && is_server_fault(why))
-    router_.servers().failed(by, router_.now());
+  if (why.code != errc::not_leader && is_server_fault(why)) {
+    router_.servers().failed(by);
+    if (router_.asks_other_datacenter(request_))
+      router_.servers().set_avoided(by, true, router_.now());
+  }
+  // A follower of 0.12.0 refuses a renewal so. It relays one that is not marked as the leader's.
+  if (why.code == errc::no_leader && asked_ && asked_->to_the_leader)
+    router_.servers().learned_leader({});
   // Users of the request cache have a fallback for old servers, and must not wait to learn of one.
   const auto* options = request_.options();
   const bool is_for_cache = options != nullptr && options->cache().use();

@@ -77,7 +77,7 @@ class forwarded_request : public std::enable_shared_from_this<forwarded_request>
   void on_answer(caf::message content);
   // Whoever asked is gone.
   void cancel();
-  // For server_search: sends a held request; takes a blocking query from an outdated server.
+  // For server_search: sends a held request; takes a repeatable one from an outdated server.
   void resume();
   void move();
 
@@ -92,7 +92,7 @@ class forwarded_request : public std::enable_shared_from_this<forwarded_request>
   void drop_index();
   bool must_resend(const m::QueryMeta& response);
   bool may_be_repeated(messages::errc why) const;
-  bool waits_out_stalls();
+  bool waits_out_stalls() const;
   void on_nobody(const messages::failure& why);
   void on_refused(const std::string& by, messages::failure why);
   void try_later(const messages::failure& why);

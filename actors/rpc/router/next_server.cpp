@@ -25,11 +25,11 @@ result<next_stop> next_server::find(bool leader_only, bool may_relay, time_point
     return next ? result<next_stop>(std::move(*next)) : nobody_known();
   }
   if (leads_->leads())
-    return next_stop{};
+    return next_stop{.id = {}, .to_the_leader = true};
   const auto leader = leads_->leader();
   if (auto relay = leader && may_relay ? relay_to(*leader, now) : std::nullopt)
     return *std::move(relay);
-  auto id = leader ? *leader : process_seen_state().relay();
+  auto id = leader ? *leader : leads_->seen().relay();
   auto router = leader || may_relay || !leader_only ? others_.find(id) : std::nullopt;
   if (!router)
     return nobody_known();
@@ -41,9 +41,8 @@ result<next_stop> next_server::find_in(const std::string& datacenter,
   const auto ids = others_.of ? others_.of(datacenter) : std::nullopt;
   if (!ids)
     return failure{errc::no_path, {}};
-  std::erase_if(avoided_until_, [now](const auto& one) { return one.second <= now; });
   for (const auto& id : *ids) {
-    if (std::find(tried.begin(), tried.end(), id) != tried.end() || avoided_until_.contains(id))
+    if (std::find(tried.begin(), tried.end(), id) != tried.end() || is_avoided(id, now))
       continue;
     if (auto router = others_.find(id))
       return next_stop{id, std::move(*router)};
@@ -80,7 +79,7 @@ std::optional<next_stop> next_server::any_server(time_point now) {
   auto router = id.empty() ? std::nullopt : others_.find(id);
   if (!router) {
     auto ids = others_.ids();
-    const auto has_failed = [&](const std::string& each) { return is_unreachable(each, now); };
+    const auto has_failed = [&](const std::string& each) { return is_avoided(each, now); };
     if (!std::ranges::all_of(ids, has_failed))
       std::erase_if(ids, has_failed);
     id = choice_.draw(std::move(ids), now);
@@ -90,24 +89,24 @@ std::optional<next_stop> next_server::any_server(time_point now) {
 }
 
 std::optional<next_stop> next_server::relay_to(const std::string& leader, time_point now) {
-  auto relay = is_unreachable(leader, now) ? any_server(now) : std::nullopt;
-  if (!relay || is_unreachable(relay->id, now))
+  auto relay = is_avoided(leader, now) ? any_server(now) : std::nullopt;
+  if (!relay || relay->id == leader)
     return std::nullopt;
   relay->bypassed = leader;
   return relay;
 }
 
-bool next_server::is_unreachable(const std::string& id, time_point now) const {
-  const auto found = unreachable_until_.find(id);
-  return found != unreachable_until_.end() && now < found->second;
+bool next_server::is_avoided(const std::string& id, time_point now) const {
+  const auto found = avoided_until_.find(id);
+  return found != avoided_until_.end() && now < found->second;
 }
 
-void next_server::set_reachable(const std::string& id, bool is_reachable, time_point now) {
-  std::erase_if(unreachable_until_,
+void next_server::set_avoided(const std::string& id, bool is_so, time_point now) {
+  std::erase_if(avoided_until_,
                 [&](const auto& one) { return one.first == id || one.second <= now; });
-  if (is_reachable)
+  if (!is_so)
     return;
-  unreachable_until_[id] = now + avoided_for;
+  avoided_until_[id] = now + avoided_for;
   choice_.failed(id);
 }
 
@@ -135,14 +134,11 @@ void next_server::prefer(const std::string& datacenter, const std::string& id, t
     return;
   }
   for (const auto& other : all_of(datacenter))
-    avoided_until_[other.id] = now + avoided_for;
-  avoided_until_.erase(id);
+    set_avoided(other.id, other.id != id, now);
 }
 
-void next_server::failed(const std::string& id, time_point now) {
+void next_server::failed(const std::string& id) {
   choice_.failed(id);
-  if (others_.of)
-    avoided_until_[id] = now + avoided_for;
   if (believed_leader_ == id)
     believed_leader_.reset();
 }

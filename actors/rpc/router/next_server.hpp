@@ -16,7 +16,7 @@
 namespace troupe::actors::router {
 
 struct next_stop {
-  std::string id;              // of the server; empty: this node has come to lead in the meantime
+  std::string id;              // of the server; empty: this node
   router_actor router{};       // null with it
   bool to_the_leader = false;  // so it is not to be passed on from there
   std::string bypassed = {};   // a leader that this node cannot reach; the server relays to it
@@ -39,9 +39,10 @@ class next_server {
   // For both, `datacenter` is empty on a client agent.
   std::vector<next_stop> all_of(const std::string& datacenter) const;
   void prefer(const std::string& datacenter, const std::string& id, time_point now);
-  void failed(const std::string& id, time_point now);
-  // Whether the link to a server of this datacenter works. A failure is forgotten after a while.
-  void set_reachable(const std::string& id, bool is_reachable, time_point now);
+  void failed(const std::string& id);
+  // For a while, others are tried first: gossip reports a dead server later, and a broken link
+  // never.
+  void set_avoided(const std::string& id, bool is_so, time_point now);
   // From whoever was believed to lead. True: this is news, and may be tried at once.
   bool learned_leader(const std::string& id);
 
@@ -54,7 +55,7 @@ class next_server {
 
  private:
   std::optional<next_stop> find_for_client(bool leader_only, time_point now);
-  bool is_unreachable(const std::string& id, time_point now) const;
+  bool is_avoided(const std::string& id, time_point now) const;
   // This node's current choice. Unset: none is known.
   std::optional<next_stop> any_server(time_point now);
   std::optional<next_stop> relay_to(const std::string& leader, time_point now);
@@ -63,9 +64,7 @@ class next_server {
   const leadership* leads_;
   bool is_client_;
   server_choice choice_;
-  // Of other datacenters: the pool knows much later that a server is gone.
   std::map<std::string, time_point> avoided_until_;
-  std::map<std::string, time_point> unreachable_until_;
   // Of a client agent, so that what only the leader answers goes there straight away. Unset: any
   // server is asked as if it led, and names the leader.
   std::optional<std::string> believed_leader_;

@@ -58,10 +58,9 @@ bool router_state::refuse(const m::failure& why) {
 bool router_state::admit(routed_request& request) {
   const auto& type = *request.type;
   auto& message = request.message();
-  // Its requests to each source come back here, and are admitted and authorized then.
-  if (const auto* options = type.options(message);
-      options != nullptr && !options->lookup().sources().empty() && needs_.lookups) {
-    delegate(needs_.lookups, std::move(request.content));
+  if (const auto* splitter =
+          type.is_split(message) ? needs_.handlers->find(answerer::lookup) : nullptr) {
+    delegate(*splitter, std::move(request.content));
     return false;
   }
   bool counts = is_client();
@@ -91,7 +90,7 @@ route router_state::route_of(routed_request& request) const {
   const auto& message = request.message();
   const auto& context = type.context(message);
   const auto* options = type.options(message);
-  const auto& seen = process_seen_state();
+  const auto& seen = server.seen();
   const bool outdated = (context.needs_current() || !server.leads()) && is_outdated(server);
   return choose_route(
       {.is_for_leader = type.is_for_the_leader(message),
@@ -102,6 +101,7 @@ route router_state::route_of(routed_request& request) const {
        .is_last_hop = context.to_leader(),
        .has_choice = context.needs_current(),
        .has_position = context.has_seen(),
+       .is_repeatable = type.is.again == repeat::allowed,
        .has_caught_up = request.has_caught_up},
       {.leads = server.leads(),
        .knows_leader = server.leader_known(),
@@ -121,6 +121,10 @@ bool router_state::choose(routed_request& request) {
   auto& context = type.mutable_context(message);
   request.chosen = is_client() || is_elsewhere(context) ? route::forward : route_of(request);
   switch (request.chosen) {
+    case route::not_leader: {
+      const auto leader = needs_.leads->leader();
+      return refuse({m::errc::not_leader, leader ? *leader : ""});
+    }
     case route::outdated:
       return refuse(outdated_failure());
     case route::incomplete:
@@ -207,19 +211,12 @@ bool router_state::dispatch(routed_request& request) {
     make_response_promise().deliver(m::to_actor_message(std::move(**outcome)));
     return false;
   }
-  // During an election, Raft holds what it can: this server may win.
-  if (const auto* server = needs_.leads; server != nullptr && !server->leads() &&
-                                         type.context(request.message()).to_leader() &&
-                                         type.is_for_the_leader(request.message())) {
-    if (const auto leader = server->leader(); leader || type.is.responds_before_commit)
-      return refuse({m::errc::not_leader, leader ? *leader : ""});
-  }
   if (type.route(request.message(), *this))
     return false;
-  const auto& handler = needs_.handlers[type.is.by];
-  if (!handler)
+  const auto* handler = needs_.handlers->find(type.is.by);
+  if (handler == nullptr)
     return refuse(type.without_handler());
-  delegate(handler, std::move(request.content));
+  delegate(*handler, std::move(request.content));
   return false;
 }
 
@@ -273,11 +270,16 @@ void router_state::reroute_if_outdated(const std::weak_ptr<suspended_request>& w
     if (!held || held->is_over || has_exited_)
       return;
     const auto now_chosen = route_of(held->request);
-    if (now_chosen == route::outdated ||
+    if (now_chosen == route::outdated || now_chosen == route::not_leader ||
         (now_chosen == route::forward && reads_state(*held->request.type)))
-      resume(held);
-    else
-      reroute_if_outdated(waiting);
+      return resume(held);
+    // It is not forwarded again, but its sender can find the current server.
+    const auto& waits = held->request;
+    held->is_over = waits.type->context(m::protobuf_in(waits.content)).to_leader() &&
+                    lags_behind_leader(*needs_.leads);
+    if (held->is_over)
+      return held->response.deliver(to_caf(outdated_failure()));
+    reroute_if_outdated(waiting);
   });
 }
 

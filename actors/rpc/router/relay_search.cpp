@@ -26,7 +26,7 @@ void search_for_relays(router_state& router) {
               if (status.cluster_id() == own->cluster_id() &&
                   status.generation() == own->generation() && !status.leader_id().empty() &&
                   silence < m::limits::outdated_after)
-                process_seen_state().set_relay(id);
+                own->seen().set_relay(id);
             },
             [](const caf::error&) {});
   }

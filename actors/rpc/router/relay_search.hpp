@@ -6,7 +6,7 @@ namespace troupe::actors::router {
 
 class router_state;
 
-// Runs until the router exits, and reports to process_seen_state().
+// Runs until the router exits, and reports to its seen_state.
 void search_for_relays(router_state& router);
 
 }  // namespace troupe::actors::router

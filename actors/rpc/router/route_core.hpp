@@ -10,10 +10,11 @@ struct request_facts {
   bool reads_state = false;
   bool is_query = false;  // it has read options
   bool is_stale = false;
-  bool is_own_work = false;    // of this server's actors, which follow its state
-  bool is_last_hop = false;    // context.to_leader
-  bool has_choice = false;     // context.needs_current: the sender can try another server
-  bool has_position = false;   // context.seen
+  bool is_own_work = false;   // of this server's actors, whose stale reads follow its state
+  bool is_last_hop = false;   // context.to_leader
+  bool has_choice = false;    // context.needs_current: the sender can try another server
+  bool has_position = false;  // context.seen
+  bool is_repeatable = false;
   bool has_caught_up = false;  // the state has passed a read index since the request arrived
 };
 
@@ -32,6 +33,7 @@ enum class route : std::uint8_t {
   catch_up,  // local, after a read index
   forward,
   // Refusals, after which the sender tries another server.
+  not_leader,
   outdated,
   incomplete,
   behind,
@@ -47,8 +49,9 @@ constexpr route choose_read_route(const request_facts& request, const server_fac
     if (request.has_position && !server.knows_leader)
       return server.is_complete ? route::behind : route::incomplete;
   }
-  const bool may_forward = request.is_query && !request.is_own_work && !request.is_last_hop;
-  if (may_forward && (server.is_behind || knows_better))
+  const bool leaves =
+      request.is_own_work ? knows_better && !request.is_stale : knows_better || server.is_behind;
+  if (leaves && request.is_query && !request.is_last_hop)
     return route::forward;
   // The read gate would hold it too, but only after the old state has authorized it.
   return is_too_old && (server.is_complete || !request.is_own_work) ? route::catch_up
@@ -56,15 +59,20 @@ constexpr route choose_read_route(const request_facts& request, const server_fac
 }
 
 constexpr route choose_route(const request_facts& request, const server_facts& server) {
-  auto chosen = route::local;
-  if (!request.has_caught_up) {
-    if (request.has_choice && server.is_outdated && !(server.leads && request.is_for_leader))
-      return route::outdated;
-    if (request.reads_state)
-      chosen = choose_read_route(request, server);
-  }
-  const bool needs_leader = request.is_for_leader && !server.leads && !request.is_last_hop;
-  return needs_leader && chosen < route::outdated ? route::forward : chosen;
+  if (!request.has_caught_up && request.has_choice && server.is_outdated &&
+      !(server.leads && request.is_for_leader))
+    return route::outdated;
+  // Raft would hold it until this server hears of a leader, which it may never do.
+  if (request.is_for_leader && request.is_last_hop && !server.leads)
+    return route::not_leader;
+  const auto chosen = request.reads_state && !request.has_caught_up
+                          ? choose_read_route(request, server)
+                          : route::local;
+  if (!request.is_for_leader || request.is_last_hop || chosen > route::forward)
+    return chosen;
+  // A leader forwards it to itself, so that it is retried if the leadership ends meanwhile.
+  const bool needs_retries = request.is_repeatable && !request.has_choice && !request.is_own_work;
+  return !server.leads || needs_retries ? route::forward : chosen;
 }
 
 }  // namespace troupe::actors::router

@@ -30,11 +30,14 @@ router_state::router_state(caf::actor_config& config, io_thread& home, router_ne
                 .bootstrap_reset = needs_.bootstrap_reset,
                 .enrollment = needs_.enrollment,
                 .prepare_external_checks = needs_.prepare_external_checks} {
-  needs_.handlers.set(answerer::kv_shard, needs_.kv_shard);
-  needs_.handlers.set(answerer::catalog, needs_.catalog);
-  needs_.handlers.set(answerer::state_reader, needs_.state_reader);
-  needs_.handlers.set(answerer::raft_peer, needs_.raft_peer);
-  needs_.handlers.set(answerer::log, needs_.raft_peer);
+  if (is_client())
+    return;
+  auto& handlers = *needs_.handlers;
+  handlers.add<answerer::kv_shard>(needs_.kv_shard);
+  handlers.add<answerer::catalog>(needs_.catalog);
+  handlers.add<answerer::state_reader>(needs_.state_reader);
+  handlers.add<answerer::raft_peer>(needs_.raft_peer);
+  handlers.add<answerer::log>(needs_.raft_peer);
 }
 
 // From the gateway, from other actors of this node, and from other nodes.
@@ -116,7 +119,7 @@ void router_state::probe(const std::string& server) {
     return;
   const auto done = [this, server](bool is_reachable) {
     is_probing_ = false;
-    servers_.set_reachable(server, is_reachable, now());
+    servers_.set_avoided(server, !is_reachable, now());
   };
   request(caf::actor_cast<caf::actor>(*link), caf::infinite, m::DatacentersQuery())
       .then([done](const m::Datacenters&) { done(true); },
@@ -167,13 +170,11 @@ caf::invoke_message_result router_state::handle_message(caf::mailbox_element& me
 void router_state::on_cancel(const m::CancelQuery& cancel) {
   if (const auto sent = elsewhere_.extract(cancel.ticket()))
     return sent.mapped()->cancel();
-  if (needs_.lookups)
-    caf::anon_send(needs_.lookups, cancel);
-  if (is_client())
-    return;
-  send(needs_.kv_shard, cancel);
-  send(needs_.catalog, cancel);
-  send(needs_.state_reader, cancel);
+  for (const auto who :
+       {answerer::lookup, answerer::kv_shard, answerer::catalog, answerer::state_reader}) {
+    if (const auto* holder = needs_.handlers->find(who))
+      caf::anon_send(*holder, cancel);
+  }
 }
 
 // -- time ------------------------------------------------------------------------------------
@@ -201,8 +202,7 @@ void router_state::on_exit() {
   needs_.catalog = nullptr;
   needs_.state_reader = nullptr;
   needs_.raft_peer = nullptr;
-  needs_.lookups = nullptr;
-  needs_.handlers = {};
+  needs_.handlers = std::make_shared<handler_table>();
   needs_.others = {};
 }
 

@@ -1,12 +1,10 @@
 // The actor `router`, one on each io_thread. README.md names the stages of a request.
 #pragma once
 
-#include <array>
 #include <functional>
 #include <map>
 #include <memory>
 #include <optional>
-#include <set>
 #include <string>
 #include <unordered_map>
 #include <utility>
@@ -14,6 +12,7 @@
 
 #include "actors/raft_peer/interface.hpp"
 #include "actors/rpc/router/forwarded_request.hpp"
+#include "actors/rpc/router/handler_table.hpp"
 #include "actors/rpc/router/next_server.hpp"
 #include "actors/rpc/router/other_servers.hpp"
 #include "actors/rpc/router/route_core.hpp"
@@ -25,6 +24,7 @@
 #include "actors/runtime/io_actor.hpp"
 #include "actors/runtime/leadership.hpp"
 #include "actors/runtime/rate_limit.hpp"
+#include "actors/runtime/seen_state.hpp"
 #include "messages/cluster/replication.pb.h"
 #include "messages/limits.hpp"
 
@@ -35,23 +35,6 @@ class signing_limit;
 
 namespace troupe::actors::router {
 
-// Untyped, so that a feature's new request does not recompile the router. Its routes.cpp checks the
-// actor's interface with answers_all.
-class handler_table {
- public:
-  template <class Handle>
-  void set(answerer who, const Handle& actor) {
-    actors_.at(static_cast<std::size_t>(who)) = caf::actor_cast<caf::actor>(actor);
-  }
-  // Null: this node does not run it.
-  const caf::actor& operator[](answerer who) const {
-    return actors_.at(static_cast<std::size_t>(who));
-  }
-
- private:
-  std::array<caf::actor, static_cast<std::size_t>(answerer::router) + 1> actors_;
-};
-
 // The actors of this node; the readers are those of the same io_thread. A client agent has none of
 // them: every request goes to a server.
 struct router_needs {
@@ -61,9 +44,10 @@ struct router_needs {
   raft_peer_actor raft_peer;
   bool connect_enabled = true;  // else there is no certificate authority to be asked for
   state_reader_actor state_reader = {};
-  handler_table handlers = {};  // the router adds the four above
+  // The router adds the four above.
+  std::shared_ptr<handler_table> handlers = std::make_shared<handler_table>();
   std::function<m::result<void>(m::RegisterRequest&)> prepare_external_checks = {};
-  caf::actor lookups = {};            // also on a client agent
+  seen_state* seen = &process_seen_state();
   const leadership* leads = nullptr;  // outlives the actor; null: no server, or one that is alone
   other_servers others = {};
   std::uint64_t random_seed = 0;
@@ -136,6 +120,12 @@ class router_state : public io_actor<router_actor> {
   // -- for rules ------------------------------------------------------------------
 
   const router_needs& needs() const { return needs_; }
+  // Null: this node does not run it.
+  template <answerer Who>
+  handler_actor<Who> handler() const {
+    const auto* found = needs_.handlers->find(Who);
+    return found != nullptr ? caf::actor_cast<handler_actor<Who>>(*found) : handler_actor<Who>();
+  }
   bool is_client() const { return !needs_.raft_peer; }
   bool is_elsewhere(const m::RequestContext& context) const {
     const auto& datacenter = context.datacenter();

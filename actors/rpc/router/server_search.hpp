@@ -1,7 +1,7 @@
 // Looks for a current server of one datacenter, after one has refused a request as outdated.
 //
 // Requests are held during the first round of probes. If it finds no current server, they go to an
-// outdated one, and the rounds repeat. Once one is found, blocking queries move to it.
+// outdated one, and the rounds repeat. Once one is found, repeatable requests move to it.
 #pragma once
 
 #include <cstdint>
@@ -24,7 +24,7 @@ class server_search {
 
   bool found_none() const { return phase_ == phase::found_none; }
   void hold(std::shared_ptr<forwarded_request> request);
-  // A blocking query that waits at an outdated server.
+  // One that waits at an outdated server.
   void move_later(const std::shared_ptr<forwarded_request>& request);
   void stop();
 

@@ -83,7 +83,7 @@ class token_watch : public std::enable_shared_from_this<token_watch> {
       return core.has_adopted(response.meta().cluster_id());
     };
     if (replication.empty() ||
-        !process_seen_state().with_core(query_.context().datacenter(), is_adopted))
+        !router_.needs().seen->with_core(query_.context().datacenter(), is_adopted))
       return on_outage();
     auto probe = query_;
     probe.clear_options();

@@ -78,7 +78,7 @@ class exchange : public std::enable_shared_from_this<exchange> {
         return;
       if (is_inbound)
         messages::limit_reached<"link_handshake_timeout">();
-      self->fail("i/o timeout", messages::error_reason::no_response);
+      self->fail("i/o timeout", messages::error_reason::server_silent);
     });
   }
 
@@ -217,7 +217,7 @@ void dial(asio::io_context& io, const dial_plan& plan,
   auto on_connected = [attempt, on_verdict, plan, began = steady_now()](const error_code& why,
                                                                         tcp::socket socket) {
     if (why == asio::error::operation_aborted)
-      return attempt->fail("i/o timeout", messages::error_reason::no_response);
+      return attempt->fail("i/o timeout", messages::error_reason::server_silent);
     if (why)
       return attempt->fail(go_connect_words(why));
     const auto round_trip = tcp_round_trip(socket);

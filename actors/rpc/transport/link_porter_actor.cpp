@@ -18,6 +18,7 @@
 #include "actors/runtime/errors.hpp"
 #include "actors/runtime/isolation.hpp"
 #include "actors/runtime/leadership.hpp"
+#include "actors/runtime/query_ticket.hpp"
 #include "messages/ca/enrollment.pb.h"
 #include "messages/limit_reached.hpp"
 #include "messages/limits/rpc.hpp"
@@ -53,11 +54,19 @@ messages::result<void> admit_from_link(request_limits& limits, const message_kin
 }
 
 // Without a ticket, a blocking query would outlive its connection by minutes.
-void make_cancelable(const message_kind& kind, caf::message& content, std::uint64_t ticket) {
+void make_cancelable(const message_kind& kind, caf::message& content) {
   if (!kind.blocks(content.get(0)) || kind.query_ticket(content.get(0)) != 0)
     return;
   if (const auto* type = find_request_type(std::string_view(kind.name)))
-    type->mutable_context(m::mutable_protobuf_in(content)).set_ticket(ticket);
+    type->mutable_context(m::mutable_protobuf_in(content)).set_ticket(new_query_ticket());
+}
+
+// A server's own reads must not bind it: they never stop, so it could serve no stale read after a
+// quorum loss.
+bool is_callers_read(const message_kind& kind, const caf::message& content) {
+  const auto& type = *find_request_type(std::string_view(kind.name));
+  const auto& request = m::protobuf_in(content);
+  return !type.is_for_the_leader(request) && !type.context(request).has_other_node();
 }
 
 // Compressed rows have cost what their plain form would.
@@ -355,7 +364,7 @@ void link_porter::unpack(inbound_number number, const m::LinkRequest& request,
   }
   const auto id = new_request_id(caf::message_priority::normal);
   if (!request.for_raft_peer())
-    make_cancelable(*kind, content, ticket_mask_ ^ id.request_id().integer_value());
+    make_cancelable(*kind, content);
   under_way_.emplace(id.request_id().integer_value(),
                      asked{number, request.ticket(), kind, kind->query_ticket(content.get(0))});
   from.under_way.insert(id.request_id().integer_value());
@@ -369,9 +378,8 @@ void link_porter::unpack(inbound_number number, const m::LinkRequest& request,
   entered.content = std::move(content);
   entered.is_read = arriving.kind == admission::request_class::read ||
                     arriving.kind == admission::request_class::watch;
-  entered.is_relayed = from.may_reach_raft && entered.is_read &&
-                       !find_request_type(std::string_view(kind->name))
-                            ->is_for_the_leader(m::protobuf_in(entered.content));
+  entered.is_relayed =
+      from.may_reach_raft && entered.is_read && is_callers_read(*kind, entered.content);
   if (entered.query != 0)
     from.unadmitted[entered.query] = key;
   admission_->enter(key, arriving, [this, key](auto cause) { on_admission(key, !cause); });

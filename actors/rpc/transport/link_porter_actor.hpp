@@ -149,7 +149,7 @@ class link_porter : public io_actor<untyped_actor> {
   std::shared_ptr<admission::admission_queue> admission_;
   std::map<inbound_number, connection> connections_;
   std::unordered_map<std::uint64_t, asked> under_way_;  // by the id of the request made here
-  std::uint64_t ticket_mask_ = random_seed();  // keeps tickets made here apart from all others
+
   bool sweep_is_due_ = false;
   bool is_draining_ = false;
   std::atomic<bool> is_drained_ = false;

@@ -337,12 +337,12 @@ void peer_link::dial_peer() {
   const auto& options = needs_.options;
   plan.make_stream =
       options.stream_to ? options.stream_to(needs_.server.datacenter()) : options.dialled_stream;
-  dial(home().context(), plan,
-       [this, attempt = attempt_,
-        keep = caf::strong_actor_ptr(ctrl())](messages::result<connected> outcome) {
-         if (!closed_ && attempt == attempt_)
-           on_dialled(std::move(outcome));
-       });
+  needs_.dial(home().context(), plan,
+              [this, attempt = attempt_,
+               keep = caf::strong_actor_ptr(ctrl())](messages::result<connected> outcome) {
+                if (!closed_ && attempt == attempt_)
+                  on_dialled(std::move(outcome));
+              });
 }
 
 void peer_link::on_dialled(result<connected>&& outcome) {
@@ -369,7 +369,8 @@ void peer_link::on_dialled(result<connected>&& outcome) {
       frame_channel::needs{.on_frame = [this, keep](const m::LinkFrame& frame) { on_frame(frame); },
                            .on_end =
                                [this, keep](const std::string& why) {
-                                 lose(why);
+                                 lose(why,
+                                      m::error_reason::server_silent);  // until a dial says more
                                  carry_out();
                                },
                            .on_progress = [this] { core_.on_pong(now()); }});
@@ -494,12 +495,12 @@ void peer_link::carry_out() {
         break;
       case link_output::reason::timed_out:
         ++counted_.dials_failed;
-        last_error_ = {.detail = "i/o timeout", .reason = m::error_reason::no_response};
+        last_error_ = {.detail = "i/o timeout", .reason = m::error_reason::server_silent};
         break;
       case link_output::reason::missed_pings:
         ++counted_.losses;
         last_error_ = {.detail = "the server is not responding",
-                       .reason = m::error_reason::no_response};
+                       .reason = m::error_reason::server_silent};
         set_stalled_connection_aside();
         break;
       case link_output::reason::unused:
@@ -510,7 +511,7 @@ void peer_link::carry_out() {
       fail_all();
     }
     if (output.dial_is_late) {
-      last_error_ = {.detail = "i/o timeout", .reason = m::error_reason::no_response};
+      last_error_ = {.detail = "i/o timeout", .reason = m::error_reason::server_silent};
       fail_all();
     }
     if (output.ping) {
@@ -559,6 +560,12 @@ m::LinkStatus peer_link::status() const {
   status.set_queued(window_.queued());
   status.set_last_error(last_error_.detail);
   return status;
+}
+
+spawned_connection spawn_peer_link(caf::actor_system& system, io_thread& home,
+                                   peer_link_needs needs) {
+  const caf::actor actor = system.spawn<peer_link>(std::ref(home), std::move(needs));
+  return {actor, static_cast<peer_link*>(caf::actor_cast<caf::abstract_actor*>(actor))};
 }
 
 }  // namespace troupe::actors::link

@@ -22,6 +22,7 @@
 #include "actors/rpc/transport/message_kinds.hpp"
 #include "actors/rpc/transport/one_way_queue.hpp"
 #include "actors/rpc/transport/request_window.hpp"
+#include "actors/rpc/transport/server_connection.hpp"
 #include "actors/rpc/transport/stalled_connection.hpp"
 #include "actors/runtime/io_actor.hpp"
 #include "actors/runtime/node_certificate.hpp"
@@ -82,9 +83,10 @@ struct peer_link_needs {
   m::LinkGreeting own;
   std::string own_address;  // to dial from
   std::uint64_t random_seed = 0;
+  std::function<decltype(link::dial)> dial = link::dial;
 };
 
-class peer_link : public io_actor<untyped_actor> {
+class peer_link : public io_actor<untyped_actor>, public server_connection {
  public:
   peer_link(caf::actor_config& config, io_thread& home, peer_link_needs needs);
 
@@ -93,14 +95,10 @@ class peer_link : public io_actor<untyped_actor> {
   const char* name() const override { return "peer_link"; }
   void on_exit() override;
 
-  // -- from peer_links, on the same thread ---------------------------------------
-
-  void move_to(const m::KnownServer& server) { needs_.server = server; }
-  // The server has connected to this node, so a dial is likely to succeed.
-  void end_backoff();
-  // The server is gone or this node ends.
-  void close();
-  m::LinkStatus status() const;
+  void move_to(const m::KnownServer& server) override { needs_.server = server; }
+  void end_backoff() override;
+  void close() override;
+  m::LinkStatus status() const override;
 
  private:
   struct held_request {
@@ -183,5 +181,8 @@ class peer_link : public io_actor<untyped_actor> {
   bool is_taken_for_clone_ = false;
   bool closed_ = false;
 };
+
+spawned_connection spawn_peer_link(caf::actor_system& system, io_thread& home,
+                                   peer_link_needs needs);
 
 }  // namespace troupe::actors::link

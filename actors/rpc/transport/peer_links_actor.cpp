@@ -72,12 +72,13 @@ peer_links::behavior_type peer_links::make_behavior() {
 
 result<std::optional<std::uint16_t>> peer_links::open() {
   const bool listens = !needs_.listen.address.empty();
-  if (listens)
+  if (listens || needs_.own.server())
     counts_ = std::make_shared<served_counts>(*needs_.metrics);
   greeter_needs greeting;
   for (std::size_t i = 0; needs_.reserves_last_router && i + 1 < needs_.routers.size(); ++i)
     greeting.handshake_threads.push_back(&needs_.routers[i].home->context());
   make_porters();
+  descriptors_ = descriptors_for_links();
   if (!listens)
     return std::optional<std::uint16_t>();
   greeting.judge = [this](const m::LinkGreeting& said, const net::peer_identity& peer) {
@@ -90,7 +91,6 @@ result<std::optional<std::uint16_t>> peer_links::open() {
   greeting.is_server = [this](const std::string& address) {
     return server_addresses_.contains(address);
   };
-  descriptors_ = descriptors_for_links();
   greeting.room = [this] { return descriptors_ - std::min(descriptors_, inbound_.size()); };
   greeter_ = std::make_unique<greeter>(home().context(), std::move(greeting));
   auto port = greeter_->open(needs_.listen);
@@ -211,8 +211,8 @@ peer_links::linked peer_links::make_link(const m::KnownServer& server) {
   return made;
 }
 
-peer_links::spawned_link peer_links::spawn_link(const m::KnownServer& server,
-                                                std::string_view process_suffix) {
+spawned_connection peer_links::spawn_link(const m::KnownServer& server,
+                                          std::string_view process_suffix) {
   peer_link_needs link;
   link.options = needs_.options;
   // Nothing repeats a dropped cancellation, and all blocking queries may be canceled at once.
@@ -223,10 +223,10 @@ peer_links::spawned_link peer_links::spawn_link(const m::KnownServer& server,
   link.own.mutable_process()->append(process_suffix);
   link.own_address = needs_.dial_from;
   link.random_seed = random_();
-  const caf::actor actor = system().spawn<peer_link>(std::ref(home()), std::move(link));
-  monitor(actor);
+  auto made = needs_.connect(system(), home(), std::move(link));
+  monitor(made.actor);
   ++children_;
-  return {actor, static_cast<peer_link*>(caf::actor_cast<caf::abstract_actor*>(actor))};
+  return made;
 }
 
 m::LinkStatuses peer_links::statuses() const {

@@ -44,6 +44,7 @@ struct peer_links_needs {
   std::shared_ptr<request_limits> limits = {};  // of what other nodes ask the routers
   std::uint64_t random_seed = 0;
   metrics_registry* metrics = &process_metrics();
+  std::function<decltype(spawn_peer_link)> connect = spawn_peer_link;  // for each server
 };
 
 class peer_links : public io_actor<peer_links_actor> {
@@ -56,16 +57,15 @@ class peer_links : public io_actor<peer_links_actor> {
 
   // Before the thread starts, or on it. The port; nothing if this node does not listen.
   messages::result<std::optional<std::uint16_t>> open();
+  // The two steps of an inbound connection, on the thread.
+  m::LinkVerdict judge(const m::LinkGreeting& greeting, const net::peer_identity& peer) const;
+  void on_connected(connected&& made);
 
  private:
-  struct spawned_link {
-    caf::actor actor;
-    peer_link* direct = nullptr;  // of `actor`
-  };
   struct linked {
     // The first carries requests for the router, and the last carries Raft. A server has two, so
     // that no heartbeat or acknowledgment waits behind forwarded requests or their responses.
-    std::vector<spawned_link> links;
+    std::vector<spawned_connection> links;
     distant_raft_peer_actor raft_front;
   };
   struct porter {
@@ -85,15 +85,13 @@ class peer_links : public io_actor<peer_links_actor> {
   void end_link(const linked& one);
   void end(const caf::error& why);
   linked make_link(const m::KnownServer& server);
-  spawned_link spawn_link(const m::KnownServer& server, std::string_view process_suffix);
+  spawned_connection spawn_link(const m::KnownServer& server, std::string_view process_suffix);
   void make_porters();
   m::LinkStatuses statuses() const;
 
-  m::LinkVerdict judge(const m::LinkGreeting& greeting, const net::peer_identity& peer) const;
   bool is_raft_peer(const m::LinkGreeting& greeting) const;
   std::string counted_as(const m::LinkGreeting& greeting, const std::string& address) const;
   bool has_room_for(const m::LinkGreeting& greeting) const;
-  void on_connected(connected&& made);
   void forget(inbound_number number);
 
   peer_links_needs needs_;

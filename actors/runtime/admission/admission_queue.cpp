@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "actors/runtime/admission/heaviest_callers.hpp"
+#include "actors/runtime/outside.hpp"
 #include "actors/runtime/rate_limit.hpp"
 #include "actors/runtime/side_threads.hpp"
 #include "actors/telemetry/log.hpp"
@@ -71,7 +72,7 @@ messages::failure shed_failure(request_class kind, shed_cause cause) {
 
 void report_shed(shed_cause cause) {
   shed_requests().add();
-  if (auto& report = report_of(cause); report.warnings.take(std::chrono::steady_clock::now()))
+  if (auto& report = report_of(cause); report.warnings.take(steady_now()))
     log::warn("admission: shedding requests: {}", report.text);
 }
 
@@ -93,8 +94,7 @@ void admission_queue::enter(request_key key, const arrival& request, decision_ha
     call_after(1s, &admission_queue::on_second);
   }
   core_.set_reads_backlogged(backlogged_readers > 0);
-  const auto outcome =
-      core_.enter(key, request, side_threads::are_busy(), std::chrono::steady_clock::now());
+  const auto outcome = core_.enter(key, request, side_threads::are_busy(), steady_now());
   if (outcome == verdict::run)
     return decided(std::nullopt);
   if (outcome == verdict::shed) {
@@ -161,7 +161,7 @@ void admission_queue::on_turn() {
 }
 
 void admission_queue::on_poll() {
-  const auto now = std::chrono::steady_clock::now();
+  const auto now = steady_now();
   core_.release_held(side_threads::are_busy(), now);
   for (const auto& [key, cause] : core_.take_expired(now))
     decide(key, cause);

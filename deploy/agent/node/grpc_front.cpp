@@ -1,8 +1,6 @@
 // The gRPC listeners and the services behind them, on the thread of the proxy configurations.
 #include <utility>
 
-#include <caf/send.hpp>
-
 #include "actors/runtime/outside.hpp"
 #include "actors/telemetry/log.hpp"
 #include "actors/telemetry/log_limit.hpp"
@@ -68,15 +66,15 @@ gateway::dns::spawned_dns spawn_grpc_dns(caf::actor_system& system, actors::io_t
 }  // namespace
 
 // Before gossip advertises the ports. One that stays closed becomes -1 in `config`.
-void node::parts::open_grpc() {
+void api_listeners::open_grpc() {
   const auto& sockets = config.unix_sockets;
   grpc = std::make_shared<gateway::grpc::server>(
-      *threads.back(),
+      *host.threads.back(),
       gateway::grpc::keepalive_settings{config.grpc.keepalive_interval,
                                         config.grpc.keepalive_timeout},
       gateway::socket_file_rights{sockets.user, sockets.group, sockets.mode});
   // load_tls() has warned of a port whose files are unusable.
-  if (tls.grpc->load() == nullptr && !config.tls.grpc.cert_file.empty())
+  if (security.tls.grpc->load() == nullptr && !config.tls.grpc.cert_file.empty())
     config.ports.grpc_tls = -1;
   if (!has_grpc_certificate(config))  // peers have no use for a socket file
     std::erase_if(config.addresses.grpc_tls,
@@ -84,10 +82,10 @@ void node::parts::open_grpc() {
   bind_port(*grpc, {"ports.grpc", config.addresses.grpc, config.ports.grpc,
                     actors::net::make_plain_stream});
   grpc_port secure{"ports.grpc_tls", config.addresses.grpc_tls, config.ports.grpc_tls,
-                   actors::net::accept_tls(tls.grpc)};
+                   actors::net::accept_tls(security.tls.grpc)};
   if (config.server && is_peering_enabled(config.source)) {
-    peering_claim = std::make_shared<actors::net::socket_claim>();
-    secure.claim = [slot = peering_claim](auto& socket, const auto& first) {
+    server.peering_claim = std::make_shared<actors::net::socket_claim>();
+    secure.claim = [slot = server.peering_claim](auto& socket, const auto& first) {
       return *slot && (*slot)(socket, first);
     };
     if (!has_grpc_certificate(config))
@@ -97,53 +95,40 @@ void node::parts::open_grpc() {
 }
 
 // After the configured services are registered, so that their proxies are found.
-void node::parts::start_grpc() {
+void api_listeners::start_grpc() {
   gateway::grpc::method_table methods;
-  auto& home = *threads.back();
-  xds = gateway::xds::spawn_ads(
-      *system, home,
+  auto& home = *host.threads.back();
+  xds = host.own(gateway::xds::spawn_ads(
+      *host.system, home,
       {.datacenter = config.datacenter,
        .node = config.node_name,
        .is_server = config.server,
-       .configs = caf::actor_cast<actors::proxy_configs_actor>(mesh->load()->configs),
-       .router = routers.back(),
-       .cache = cache,
-       .registry = registry,
-       .access = access,
-       .tokens = tokens},
-      methods);
+       .configs = caf::actor_cast<actors::proxy_configs_actor>(local.mesh->load()->configs),
+       .router = rpc.routers.back(),
+       .cache = rpc.cache,
+       .registry = local.registry,
+       .access = security.access,
+       .tokens = security.tokens},
+      methods));
   if (config.server && (config.ports.grpc > 0 || grpc_tls_api_port(config) > 0)) {
-    const auto resolver = spawn_grpc_dns(*system, home, config,
-                                         {routers.back(), actors::random_seed(), cache}, tokens);
-    resolvers.add(resolver);
-    grpc_services =
-        gateway::grpc::spawn_services(*system, home,
+    const auto resolver =
+        spawn_grpc_dns(*host.system, home, config,
+                       {rpc.routers.back(), actors::random_seed(), rpc.cache}, security.tokens);
+    local.resolvers.add(resolver);
+    host.own(
+        gateway::grpc::spawn_services(*host.system, home,
                                       {.datacenter = config.datacenter,
                                        .connect_enabled = config.connect_enabled,
                                        .acl_enabled = config.acl.enabled,
                                        .acl_enforced = config.acl.enforces,
                                        .allow_write_from = config.http.allow_write_from,
-                                       .router = routers.back(),
-                                       .access = access,
+                                       .router = rpc.routers.back(),
+                                       .access = security.access,
                                        .dns = resolver.entry,
                                        .dns_actor = caf::actor_cast<caf::actor>(resolver.handle)},
-                                      methods);
+                                      methods));
   }
   grpc->start(std::move(methods));
-}
-
-void node::parts::stop_grpc_listeners() {
-  if (grpc)
-    grpc->stop_listening();
-}
-
-// The calls end before the actors that serve them.
-void node::parts::end_grpc() {
-  grpc.reset();
-  for (auto* actor : {&xds, &grpc_services}) {
-    if (*actor)
-      caf::anon_send_exit(std::exchange(*actor, nullptr), caf::exit_reason::user_shutdown);
-  }
 }
 
 }  // namespace troupe::agent

@@ -55,62 +55,52 @@ std::function<void(messages::LocalProxies)> proxy_reporter(shared_mesh_actors me
   };
 }
 
-void node::parts::start_mesh() {
+void agent_actors::start_mesh() {
   // The last thread has the request cache, which works at the same moments.
   const auto configs =
-      actors::proxy_config::spawn_proxy_configs(*system, *threads.back(),
+      actors::proxy_config::spawn_proxy_configs(*host.system, *host.threads.back(),
                                                 {.datacenter = config.datacenter,
                                                  .node = config.node_name,
                                                  .dns_domains = {config.domain, config.alt_domain},
                                                  .address = config.addresses.advertise,
                                                  .locality = config.locality,
                                                  .default_allow = configured_default_allow(config),
-                                                 .router = routers.front(),
-                                                 .cache = cache,
+                                                 .router = rpc.routers.front(),
+                                                 .cache = rpc.cache,
                                                  .leaves = leaves,
                                                  .registry = registry,
-                                                 .access = access,
+                                                 .access = security.access,
                                                  .random_seed = actors::random_seed()});
-  mesh_actors started{caf::actor_cast<caf::actor>(configs), nullptr};
+  mesh_actors started{caf::actor_cast<caf::actor>(host.own(configs)), nullptr};
   if (config.hosted_sidecars) {
-    sidecar_thread = std::make_unique<actors::io_thread>(*system);
+    sidecar_thread = std::make_unique<actors::io_thread>(*host.system);
     sidecar_thread->start("sidecars");
     started.hosted = caf::actor_cast<caf::actor>(
-        actors::mesh_proxy::spawn_hosted_sidecars(*system, *sidecar_thread,
+        actors::mesh_proxy::spawn_hosted_sidecars(*host.system, *sidecar_thread,
                                                   {.configs = configs,
-                                                   .router = routers.front(),
-                                                   .cache = cache,
-                                                   .access = access,
+                                                   .router = rpc.routers.front(),
+                                                   .cache = rpc.cache,
+                                                   .access = security.access,
                                                    .registry = registry,
-                                                   .data_dir = directory->path(),
+                                                   .data_dir = data.directory->path(),
                                                    .orphan_timeout = orphan_timeout_of(config),
                                                    .status = &hosting}));
+    host.own(started.hosted);
   } else {
-    end_sidecar_hosts(directory->path(), false);
+    end_sidecar_hosts(data.directory->path(), false);
   }
   mesh->store(std::make_shared<const mesh_actors>(std::move(started)));
 }
 
-void node::parts::end_mesh() {
-  const auto ending = mesh->load();
-  mesh->store(nullptr);
-  if (!ending)
-    return;
-  if (ending->hosted)
-    caf::anon_send_exit(ending->hosted, caf::exit_reason::user_shutdown);
-  caf::anon_send_exit(ending->configs, caf::exit_reason::user_shutdown);
-}
-
-// After the actors have ended.
-void node::parts::release_sidecar_hosts() {
+void agent_actors::release_sidecar_hosts() {
   if (!std::exchange(sidecar_thread, nullptr))
     return;
   if (is_leaving || orphan_timeout_of(config).count() == 0)
-    end_sidecar_hosts(directory->path(), true);
+    end_sidecar_hosts(data.directory->path(), true);
 }
 
 bool node::has_lasting_sidecars() const {
-  return parts_->hosting.has_sidecars && orphan_timeout_of(config()).count() > 0 &&
+  return parts_->local.hosting.has_sidecars && orphan_timeout_of(config()).count() > 0 &&
          !ends_its_container();
 }
 

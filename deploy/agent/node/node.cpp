@@ -49,122 +49,109 @@ std::function<result<void>()> with_quorum_check(std::optional<raft_departure> de
 
 }  // namespace
 
-// Watches and jobs ask this node's own API.
-void node::parts::stop_listening() {
-  actors::supervisor::expect_exits();
-  if (watches)
-    watches->end();
-  if (jobs)
-    jobs->end();
-  if (http)
-    http->stop_listening();
-  stop_grpc_listeners();
-  resolvers.clear();
-  dns.reset();
+void actor_host::start() {
+  system = std::make_unique<caf::actor_system>(actor_settings(settings));
+  for (std::size_t i = 0; i < io_thread_count(); ++i) {
+    threads.emplace_back(std::make_unique<actors::io_thread>(*system))->start();
+    handlers.push_back(std::make_shared<actors::router::handler_table>());
+  }
+  control_thread = std::make_unique<actors::io_thread>(*system);
+  control_thread->start("control");
 }
 
-// Outside first: no new requests, then nobody who asks, then those who are asked.
-void node::parts::stop() {
-  if (!system)
-    return;
-  announce_stop();
-  ends->ring();
-  storage::process_disk_reserve().close();
-  stop_listening();
-  http.reset();
-  end_grpc();
-  end_mesh();
-  supervisor.stop();
-  if (gossip)
-    gossip->end();
-  static_cast<actor_handles&>(*this) = {};
+void actor_host::join() {
+  handlers.clear();
   system->await_all_actors_done();
   for (auto& each : threads)
     each->stop();
-  if (control_thread)
-    control_thread->stop();
-  release_sidecar_hosts();
-  raft_threads.reset();
-  watches.reset();
-  jobs.reset();
-  probers.reset();
-  external_probers.reset();
-  gossip.reset();
-  statistics.clear();
+  control_thread->stop();
+}
+
+void actor_host::release() {
   control_thread.reset();
   threads.clear();
   system.reset();
-  storage = {};
+}
+
+// Outside first: no new requests, then nobody who asks, then those who are asked.
+node::parts::~parts() {
+  if (!host.system)
+    return;
+  members.announce_stop();
+  host.ends->ring();
+  storage::process_disk_reserve().close();
+  api.stop();
+  local.mesh->store(nullptr);
+  host.supervisor.stop();
+  if (members.gossip)
+    members.gossip->end();
+  static_cast<agent_handles&>(local) = {};
+  static_cast<rpc_handles&>(rpc) = {};
+  static_cast<server_handles&>(server) = {};
+  members.pools = nullptr;
+  host.join();
+  local.release();
+  server.raft_threads.reset();
+  members.gossip.reset();
+  host.release();
+}
+
+result<void> node::parts::start(callbacks tell) {
+  actors::set_hold_timeout(config.rpc_hold_timeout);
+  if (auto opened = data.open_data(security); !opened)
+    return opened;
+  if (auto loaded = security.load_tls(config); !loaded)
+    return loaded;
+  if (auto ruled = security.start_access(); !ruled)
+    return ruled;
+  host.start();
+  api.open_grpc();
+  if (auto started = members.start_gossip(); !started)
+    return started;
+  if (auto started = config.server ? server.start() : result<void>(); !started)
+    return started;
+  rpc.start_routers();
+  if (auto started = rpc.start_links(); !started)
+    return started;
+  members.start_observer(rpc.own_routers.front());
+  rpc.start_federator();
+  if (config.server)
+    server.start_replicators(rpc.own_routers.front());
+  rpc.start_cache();
+  if (auto started = local.start_registry(); !started)
+    return started;
+  local.start_external_checker();
+  local.start_events();
+  if (auto started = local.start_self(); !started)
+    return started;
+  if (config.server)
+    server.start_leader_duties(rpc.routers.front(), local.self);
+  local.start_keeper(with_quorum_check(server.departure(), std::move(tell.on_leave)));
+  local.start_leaves();
+  local.start_mesh();
+  if (auto registered = local.register_configured(); !registered)
+    return registered;
+  members.record_servers();
+  local.start_restorer();
+  api.start_grpc();
+  local.start_problem_monitor(api.xds);
+  local.start_cluster_monitor(tell.on_give_up);
+  if (auto opened = api.start_http(); !opened)
+    return opened;
+  if (auto opened = api.start_dns(); !opened)
+    return opened;
+  members.gossip->join(config, tell.on_joined,
+                       [give_up = std::move(tell.on_give_up)](const std::string& why) {
+                         actors::log::error("{}", why);
+                         give_up();
+                       });
+  return {};
 }
 
 result<std::unique_ptr<node>> node::start(agent_config config, callbacks tell) {
-  auto made = std::make_unique<parts>();
-  made->config = std::move(config);
-  actors::set_hold_timeout(made->config.rpc_hold_timeout);
-  if (auto opened = made->open_data(); !opened)
-    return opened.error();
-  if (auto loaded = made->load_tls(made->config); !loaded)
-    return loaded.error();
-  if (auto ruled = made->start_access(); !ruled)
-    return ruled.error();
-  made->system = std::make_unique<caf::actor_system>(actor_settings(made->settings));
-  for (std::size_t i = 0; i < io_thread_count(); ++i) {
-    made->threads.push_back(std::make_unique<actors::io_thread>(*made->system));
-    made->threads.back()->start();
-  }
-  made->control_thread = std::make_unique<actors::io_thread>(*made->system);
-  made->control_thread->start("control");
-  made->open_grpc();
-  if (auto started = made->start_gossip(); !started)
+  auto made = std::make_unique<parts>(std::move(config));
+  if (auto started = made->start(std::move(tell)); !started)
     return started.error();
-  if (made->config.server) {
-    if (auto started = made->start_servers_actors(); !started)
-      return started.error();
-    made->start_readers();
-    made->start_autopilot();
-    made->start_node_excluder();
-    made->start_check_coordinator();
-    made->start_archives();
-    if (made->config.drill.empty())
-      made->start_peering();
-    if (auto started = made->start_snapshot_schedule(); !started)
-      return started.error();
-  }
-  made->start_routers();
-  if (auto started = made->start_links(); !started)
-    return started.error();
-  made->start_observer();
-  made->start_federator();
-  if (made->config.server)
-    made->start_replicators();
-  made->start_cache();
-  if (auto started = made->start_registry(); !started)
-    return started.error();
-  made->start_external_checker();
-  made->start_events();
-  if (auto started = made->start_self(); !started)
-    return started.error();
-  if (made->config.server)
-    made->start_leader_duties();
-  made->start_keeper(with_quorum_check(made->departure(), std::move(tell.on_leave)));
-  made->start_leaves();
-  made->start_mesh();
-  if (auto registered = made->register_configured(); !registered)
-    return registered.error();
-  made->record_servers();
-  made->start_restorer();
-  made->start_grpc();
-  made->start_problem_monitor();
-  made->start_cluster_monitor(tell.on_give_up);
-  if (auto opened = made->start_http(); !opened)
-    return opened.error();
-  if (auto opened = made->start_dns(); !opened)
-    return opened.error();
-  made->gossip->join(made->config, tell.on_joined,
-                     [give_up = std::move(tell.on_give_up)](const std::string& why) {
-                       actors::log::error("{}", why);
-                       give_up();
-                     });
   return std::unique_ptr<node>(new node(std::move(made)));
 }
 
@@ -173,22 +160,22 @@ node::node(std::unique_ptr<parts> made) : parts_(std::move(made)) {}
 node::~node() = default;
 
 void node::reload() {
-  caf::anon_send(parts_->keeper, actors::as_this_node<actors::m::ReloadRequest>());
+  caf::anon_send(parts_->local.keeper, actors::as_this_node<actors::m::ReloadRequest>());
 }
 
 void node::stop_listening() {
-  parts_->stop_listening();
+  parts_->api.stop_listening();
 }
 
 void node::log_metrics() const {
   const auto report =
-      actors::to_report(actors::process_metrics().last_interval(), *parts_->naming->load());
+      actors::to_report(actors::process_metrics().last_interval(), *parts_->local.naming->load());
   for (const auto& line : actors::to_lines(report))
     log_as_asked(line);
 }
 
 const std::string& node::id() const {
-  return parts_->id;
+  return parts_->data.id;
 }
 
 const agent_config& node::config() const {
@@ -196,7 +183,7 @@ const agent_config& node::config() const {
 }
 
 bool node::gossip_is_encrypted() const {
-  return parts_->gossip->are_encrypted();
+  return parts_->members.gossip->are_encrypted();
 }
 
 }  // namespace troupe::agent

@@ -37,7 +37,7 @@ std::uint64_t take_bootstrap_reset(const std::filesystem::path& file) {
 
 }  // namespace
 
-messages::result<void> node::parts::start_access() {
+messages::result<void> node_security::start_access() {
   const auto& given = config.acl;
   if (auto loaded = load_tokens(*tokens, config); !loaded)
     return loaded;
@@ -52,23 +52,26 @@ messages::result<void> node::parts::start_access() {
       .unix_now_ns = actors::unix_now_ns,
       .noted = given.enforces ? nullptr : std::make_shared<actors::noted_refusals>()};
   if (config.server) {
-    if (!is_primary())
+    if (!data.is_primary())
       primary_tokens = std::make_shared<actors::primary_tokens>();
     std::function<bool()> allows_when_cut_off;
-    if (given.down_policy == "allow" && !is_primary())
-      allows_when_cut_off = [known = datacenters, primary = config.primary_datacenter,
+    if (given.down_policy == "allow" && !data.is_primary())
+      allows_when_cut_off = [known = view.datacenters, primary = config.primary_datacenter,
                              resolved = primary_tokens] {
         const auto all = known->load();
         const auto* found = all->find(primary);
         return found == nullptr || found->ids.empty() || resolved->is_primary_rebuilt();
       };
     state_access = std::make_shared<actors::tokens::state_access>(
-        &storage.machine->state(), std::move(rules),
+        &data.storage.machine->state(), std::move(rules),
         actors::tokens::server_acl_options{
             given.allow_tokenless_agents, primary_tokens, std::move(allows_when_cut_off),
-            [this] { return leads.is_complete(); },
-            [this] { return is_new_server && !leads.leader_known() && leads.applied_index() == 0; },
-            &leads});
+            [this] { return view.leads.is_complete(); },
+            [this] {
+              return data.is_new_server && !view.leads.leader_known() &&
+                     view.leads.applied_index() == 0;
+            },
+            &view.leads});
     access = state_access;
   } else {
     auto made = make_client_access(config, std::move(rules));
@@ -81,8 +84,8 @@ messages::result<void> node::parts::start_access() {
 }
 
 // Where policies, roles and tokens are written in another datacenter.
-void node::parts::give_access(actors::router::router_needs& needs, actors::io_thread& home) {
-  needs.access = access;
+void rpc_actors::give_access(actors::router::router_needs& needs, actors::io_thread& home) {
+  needs.access = security.access;
   needs.allow_tokenless_agents = config.acl.allow_tokenless_agents;
   needs.unix_now_ns = actors::unix_now_ns;
   needs.ask_outside = actors::make_outside_client(home.context(), auth_documents);
@@ -90,23 +93,23 @@ void node::parts::give_access(actors::router::router_needs& needs, actors::io_th
     needs.bootstrap_reset = [file = std::filesystem::path(config.data_dir) /
                                     "acl-bootstrap-reset"] { return take_bootstrap_reset(file); };
   needs.replication_status = [this]() -> messages::result<messages::ReplicationStatus> {
-    const auto txn = storage::read_transaction::open(storage.machine->state());
+    const auto txn = storage::read_transaction::open(data.storage.machine->state());
     if (!txn)
       return txn.error();
     messages::ReplicationStatus status;
     storage::read_replication_sources(*txn, status);
     if (const auto& failed = txn->failed())
       return *failed;
-    replication_board->add_to(status);
+    server.replication_board->add_to(status);
     return status;
   };
-  if (is_primary())
+  if (data.is_primary())
     return;
   needs.primary_datacenter = config.primary_datacenter;
   needs.token_replication = config.acl.token_replication;
-  needs.resolution.tokens = primary_tokens;
+  needs.resolution.tokens = security.primary_tokens;
   needs.resolution.followed_cluster = [this]() -> messages::result<std::uint64_t> {
-    const auto txn = storage::read_transaction::open(storage.machine->state());
+    const auto txn = storage::read_transaction::open(data.storage.machine->state());
     if (!txn)
       return txn.error();
     const auto followed = storage::followed_cluster_id(*txn, config.primary_datacenter);
@@ -116,12 +119,12 @@ void node::parts::give_access(actors::router::router_needs& needs, actors::io_th
   };
   needs.resolution.initial_management = config.acl.initial_management;
   needs.resolution.replication_token = [this] {
-    return tokens->get(actors::agent_token::replication);
+    return security.tokens->get(actors::agent_token::replication);
   };
   if (config.acl.down_policy == "deny")
     needs.resolution.outage_ttl = config.acl.token_ttl;
   if (config.acl.enabled)
-    needs.acl_replication = [report = acl_replication] { return *report->load(); };
+    needs.acl_replication = [report = server.acl_replication] { return *report->load(); };
 }
 
 }  // namespace troupe::agent

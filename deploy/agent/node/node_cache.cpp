@@ -8,16 +8,16 @@
 
 namespace troupe::agent {
 
-void node::parts::start_cache() {
+void rpc_actors::start_cache() {
   actors::cache::request_cache_needs needs;
   needs.router = routers.front();
   needs.datacenter = config.datacenter;
   needs.random_seed = actors::random_seed();
   needs.options.default_query_time = config.default_query_time;
   needs.options.max_query_time = config.max_query_time;
-  needs.access = access;
-  cache = supervisor.own(
-      actors::cache::spawn_request_cache(*system, *threads.front(), std::move(needs)));
+  needs.access = security.access;
+  cache = host.own(
+      actors::cache::spawn_request_cache(*host.system, *host.threads.front(), std::move(needs)));
 }
 
 }  // namespace troupe::agent

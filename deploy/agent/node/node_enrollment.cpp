@@ -128,14 +128,14 @@ bool renew_without_leader(const agent_config& config, const storage::state_machi
 }  // namespace
 
 // From the node's keeper, which may wait for the disk.
-void node::parts::keep(const m::OwnCredentials& credentials, const agent_config& current) const {
+void node_security::keep(const m::OwnCredentials& credentials, const agent_config& current) const {
   const bool keeps_ca = config.server && config.enrollment.wanted && !config.dev;
   if (credentials.renewal_failed()) {
-    if (keeps_ca ? !renew_without_leader(config, *storage.machine)
+    if (keeps_ca ? !renew_without_leader(config, *data.storage.machine)
                  : !restore_previous_certificate(config))
       return;
   } else {
-    const auto stored = keeps_ca ? stored_ca(*storage.machine) : std::optional<m::CaRootSet>();
+    const auto stored = keeps_ca ? stored_ca(*data.storage.machine) : std::optional<m::CaRootSet>();
     // Without roots there is no CA yet, and a federated server must go on trusting the primary.
     if (credentials.authorities().empty() || !stored ||
         (*stored && !follow_stored_ca(config, **stored)))
@@ -144,7 +144,7 @@ void node::parts::keep(const m::OwnCredentials& credentials, const agent_config&
     if (local && predates_replacement(credentials, *local,
                                       actors::unix_now_ns() / m::certificates::ns_a_second))
       return;
-    if (auto kept = keep_credentials(directory->path(), credentials); !kept) {
+    if (auto kept = keep_credentials(data.directory->path(), credentials); !kept) {
       actors::log::error("agent: failed to persist the renewed certificate: {}",
                          kept.error().detail);
       return;
@@ -155,7 +155,7 @@ void node::parts::keep(const m::OwnCredentials& credentials, const agent_config&
                        loaded.error().detail);
 }
 
-m::EnrollmentTerms node::parts::enrollment_terms() const {
+m::EnrollmentTerms node_security::enrollment_terms() const {
   m::EnrollmentTerms terms;
   terms.set_datacenter(config.datacenter);
   terms.set_domain(without_dot(config.domain));
@@ -163,16 +163,16 @@ m::EnrollmentTerms node::parts::enrollment_terms() const {
   if (!config.enrollment.authorization.fields().empty())
     *terms.mutable_authorization() = config.enrollment.authorization;
   terms.set_claim_assertions(config.enrollment.claim_assertions);
-  const credential_files files(directory->path());
-  const auto gossip_key = gossip_pools::present_key(config, directory->path());
+  const credential_files files(data.directory->path());
+  const auto gossip_key = gossip_pools::present_key(config, data.directory->path());
   terms.set_configuration(
       shared_configuration(config, gossip_key, config.datacenter, lan_addresses(config, files)));
   terms.add_servers(m::host_port(config.addresses.advertise, std::to_string(config.ports.server)));
-  for (const auto all = servers->all(); const auto& [server, link] : *all) {
+  for (const auto all = view.servers->all(); const auto& [server, link] : *all) {
     if (link.server.datacenter() == config.datacenter)
       terms.add_servers(m::host_port(link.server.address(), std::to_string(link.server.port())));
   }
-  if (!is_primary()) {
+  if (!data.is_primary()) {
     auto& secondary = *terms.mutable_secondary();
     secondary.set_replication_token(tokens->get(actors::agent_token::replication));
     secondary.set_token_replication(config.acl.token_replication.value_or(false));
@@ -190,17 +190,17 @@ m::EnrollmentTerms node::parts::enrollment_terms() const {
   return terms;
 }
 
-void node::parts::record_servers() {
+void membership::record_servers() {
   if (!remembers_servers(config))
     return;
-  const credential_files files(directory->path());
-  spawn_server_recorder(*system, {gossip->lan(), config.datacenter, id, files.servers});
-  if (gossip->wan() && !is_primary())
-    spawn_server_recorder(*system,
-                          {gossip->wan(), config.primary_datacenter, id, files.primary_servers});
+  const credential_files files(data.directory->path());
+  spawn_server_recorder(*host.system, {gossip->lan(), config.datacenter, data.id, files.servers});
+  if (gossip->wan() && !data.is_primary())
+    spawn_server_recorder(
+        *host.system, {gossip->wan(), config.primary_datacenter, data.id, files.primary_servers});
 }
 
-void node::parts::identify_peers(actors::link::link_options& options) const {
+void node_security::identify_peers(actors::link::link_options& options) const {
   options.certificates = {config.datacenter, without_dot(config.domain), config.enrollment.anybody};
   if (!state_access)
     return;

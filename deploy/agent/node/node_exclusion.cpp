@@ -9,30 +9,32 @@
 
 namespace troupe::agent {
 
-void node::parts::start_node_excluder() {
-  node_excluder = supervisor.own(actors::gossip::exclusion::spawn_node_excluder(
-      *system,
-      {.timing = config.exclude_unresponsive_nodes ? std::optional(config.exclusion) : std::nullopt,
-       .state = &storage.machine->state(),
-       .raft_peer = raft.peer,
-       .state_machine = raft.state_machine,
-       .pool = gossip->lan()}));
+void server_actors::start_node_excluder() {
+  host.add_handler<actors::answerer::node_excluder>(
+      host.own(actors::gossip::exclusion::spawn_node_excluder(
+          *host.system,
+          {.timing =
+               config.exclude_unresponsive_nodes ? std::optional(config.exclusion) : std::nullopt,
+           .state = &data.storage.machine->state(),
+           .raft_peer = raft.peer,
+           .state_machine = raft.state_machine,
+           .pool = members.gossip->lan()})));
 }
 
-void node::parts::start_observer() {
+void membership::start_observer(const actors::router_actor& router) {
   is_observed = config.exclude_unresponsive_nodes;
   if (is_observed)
-    caf::anon_send(gossip->lan(), own_routers.front());
+    caf::anon_send(gossip->lan(), router);
 }
 
 // The notice is the response to a probe, so each observer gets two chances to ask.
-void node::parts::announce_stop() {
+void membership::announce_stop() {
   if (!std::exchange(is_observed, false))
     return;
-  caf::scoped_actor caller{*system};
+  caf::scoped_actor caller{*host.system};
   caller->request(gossip->lan(), config.exclusion.timeout, messages::AnnounceStop{})
       .receive([](const messages::Done&) {}, [](const caf::error&) {});
-  poll_until(*system, 2 * config.exclusion.probe_interval, [] { return false; });
+  poll_until(*host.system, 2 * config.exclusion.probe_interval, [] { return false; });
 }
 
 }  // namespace troupe::agent

@@ -5,13 +5,15 @@
 
 namespace troupe::agent {
 
-void node::parts::start_check_coordinator() {
+void server_actors::start_check_coordinator() {
   if (config.checks.external)
-    check_coordinator = supervisor.own(actors::external::spawn_check_coordinator(
-        *system, {&storage.machine->state(), raft.peer, raft.state_machine, access}));
+    host.add_handler<actors::answerer::check_coordinator>(
+        host.own(actors::external::spawn_check_coordinator(
+            *host.system,
+            {&data.storage.machine->state(), raft.peer, raft.state_machine, security.access})));
 }
 
-void node::parts::start_external_checker() {
+void agent_actors::start_external_checker() {
   const auto& networks = config.checks.external_targets;
   if (!config.checks.external || networks.cidrs().empty())
     return;
@@ -20,14 +22,15 @@ void node::parts::start_external_checker() {
   actors::probe_settings restricted;
   restricted.proxies = {};
   restricted.targets = networks;
-  external_probers = std::make_unique<prober_factory>(*system, threads, cache, config, restricted);
-  supervisor.own(actors::external::spawn_external_checker(
-      *system,
+  external_probers =
+      std::make_unique<prober_factory>(*host.system, host.threads, rpc.cache, config, restricted);
+  host.own(actors::external::spawn_external_checker(
+      *host.system,
       {.node = config.node_name,
        .allowed_cidrs = networks.cidrs(),
        .output_interval = config.checks.update_interval,
        .discards_output = config.checks.discard_output,
-       .router = own_routers.front(),
+       .router = rpc.own_routers.front(),
        .start_prober = std::bind_front(&prober_factory::start_external, external_probers.get())}));
 }
 

@@ -35,32 +35,32 @@ std::shared_ptr<const std::atomic<bool>> begin_pool_leave(caf::actor_system& sys
 
 }  // namespace
 
-std::optional<raft_departure> node::parts::departure() const {
+std::optional<raft_departure> server_actors::departure() const {
   if (!config.server)
     return std::nullopt;
-  return raft_departure(*system, id, raft.peer, servers);
+  return raft_departure(*host.system, data.id, raft.peer, view.servers);
 }
 
 void node::drain() {
-  parts_->hosting.is_agent_stopping = true;
-  parts_->announce_stop();
-  const auto departure = parts_->departure();
+  parts_->local.hosting.is_agent_stopping = true;
+  parts_->members.announce_stop();
+  const auto departure = parts_->server.departure();
   if (!departure)
     return;
   constexpr auto timeout = messages::limits::shutdown_drain_timeout;
-  auto& leads = parts_->leads;
+  auto& leads = parts_->view.leads;
   leads.set_stopping();
-  caf::scoped_actor asking{*parts_->system};
+  caf::scoped_actor asking{*parts_->host.system};
   std::uint64_t transferred = 0;
   const auto transfer_if_elected = [&] {
     if (leads.leads() && std::exchange(transferred, leads.times_won()) != leads.times_won())
       departure->transfer_leadership();
   };
   transfer_if_elected();
-  const bool has_ended = poll_until(*parts_->system, timeout, [&] {
+  const bool has_ended = poll_until(*parts_->host.system, timeout, [&] {
     transfer_if_elected();
     bool is_done = false;
-    asking->request(parts_->links, timeout, messages::DrainLinks{})
+    asking->request(parts_->rpc.links, timeout, messages::DrainLinks{})
         .receive([&](const messages::DrainProgress& progress) { is_done = progress.done(); },
                  [](const caf::error&) {});
     // Without a quorum, the writes that wait here would fail anyway.
@@ -71,17 +71,17 @@ void node::drain() {
 }
 
 messages::result<void> node::leave() {
-  parts_->watches->end();  // what they would see from here on is this node's end
-  drain();                 // first: agents close their connections to a member that has left
-  parts_->is_leaving = true;
-  const auto departure = parts_->departure();
-  parts_->gossip->stop_joining();
+  parts_->local.watches->end();  // what they would see from here on is this node's end
+  drain();                       // first: agents close their connections to a member that has left
+  parts_->local.is_leaving = true;
+  const auto departure = parts_->server.departure();
+  parts_->members.gossip->stop_joining();
   bool is_removed = false;
-  for (const auto& pool : {parts_->gossip->wan(), parts_->gossip->lan()}) {
+  for (const auto& pool : {parts_->members.gossip->wan(), parts_->members.gossip->lan()}) {
     if (!pool)
       continue;
-    const auto has_left = begin_pool_leave(*parts_->system, pool);
-    poll_until(*parts_->system, messages::limits::gossip_leave_timeout, [&] {
+    const auto has_left = begin_pool_leave(*parts_->host.system, pool);
+    poll_until(*parts_->host.system, messages::limits::gossip_leave_timeout, [&] {
       // Meanwhile it may be elected, and the servers that know of its removal may leave too.
       if (departure) {
         departure->transfer_leadership();
@@ -99,16 +99,16 @@ messages::result<void> node::leave() {
   if (const auto time = config().leave_drain_time; time.count() > 0) {
     actors::log::info("agent: Waiting to drain RPC traffic: drain_time={}",
                       messages::to_go_duration(time));
-    poll_until(*parts_->system, time, [] { return false; });
+    poll_until(*parts_->host.system, time, [] { return false; });
   }
   return {};
 }
 
 bool node::await_removal() {
-  const auto departure = parts_->departure();
-  return poll_until(*parts_->system, messages::limits::leave_removal_timeout, [&] {
+  const auto departure = parts_->server.departure();
+  return poll_until(*parts_->host.system, messages::limits::leave_removal_timeout, [&] {
     departure->transfer_leadership();
-    if (parts_->leads.leads())
+    if (parts_->view.leads.leads())
       departure->remove_self();
     return departure->is_removed();
   });

@@ -1,4 +1,5 @@
-// All that a node is made of, in the order in which it comes to life. For the sources of node only.
+// The owners that a node is made of. Each uses only those before it, and is handed what it needs of
+// a later one. For the sources of node only.
 #pragma once
 
 #include <functional>
@@ -16,6 +17,7 @@
 #include "actors/cluster/leader/leader_duties_actor.hpp"
 #include "actors/kv_shard/interface.hpp"
 #include "actors/net/client_hello.hpp"
+#include "actors/peering/interface.hpp"
 #include "actors/raft_peer/raft_group.hpp"
 #include "actors/replication/replicators.hpp"
 #include "actors/rpc/router/router_actor.hpp"
@@ -28,7 +30,6 @@
 #include "actors/runtime/node_directory.hpp"
 #include "actors/runtime/request_limits.hpp"
 #include "actors/runtime/supervisor.hpp"
-#include "actors/session/interface.hpp"
 #include "actors/telemetry/statsd_sink.hpp"
 #include "actors/wan_federator/wan_federator_actor.hpp"
 #include "deploy/agent/node/development_directory.hpp"
@@ -60,184 +61,291 @@ struct thread_readers {
 
 class copy_check;
 
-// Those that other actors or the node itself send to.
-struct actor_handles {
-  actors::raft::raft_group raft;  // empty on a client agent, as are the next two
-  actors::session_keeper_actor sessions;
-  actors::coordinate_batcher_actor coordinates;
-  actors::link::peer_links_actor links;
-  actors::autopilot_actor autopilot;
-  actors::node_excluder_actor node_excluder;
-  caf::actor check_coordinator;
-  caf::actor lookups;
-  caf::actor problem_monitor;
-  caf::actor cluster_monitor;
-  caf::actor peering;
-  actors::archive_keeper_actor archives;  // of a server
-  actors::state_restorer_actor restorer;
-  actors::pool_operator_actor pools;
-  actors::event_actor events;
-  actors::leaf_keeper_actor leaves;
-  std::vector<thread_readers> readers;  // of each thread
-  std::vector<actors::router_actor> routers;
-  // For what the agent itself asks: it waits for a client agent's first server, too.
-  std::vector<actors::router_actor> own_routers;
-  actors::request_cache_actor cache;
-  actors::local_registry_actor registry;
-  actors::agent_self_actor self;
-  actors::leader_duties_actor duties;
-  actors::node_actor keeper;
-};
+struct node_security;
 
-struct node::parts : actor_handles {
-  agent_config config;
-  std::string id;
-  // Rung when it ends: for who waits for others, or writes for long.
-  std::shared_ptr<actors::bell> ends = std::make_shared<actors::bell>();
-  std::unique_ptr<development_directory> temporary;
-  std::optional<storage::data_directory> directory;
-  actors::raft::raft_storage storage;
-  storage::cluster_identity cluster;  // as it was at the start
-  bool is_new_server = false;
-  std::shared_ptr<actors::latest<actors::metrics_naming>> naming =
-      std::make_shared<actors::latest<actors::metrics_naming>>();
-  std::vector<std::shared_ptr<actors::statsd_sink>> statistics;
-  std::shared_ptr<actors::raft::current_snapshot_rules> snapshots = actors::raft::make_current();
+template <class T>
+using shared_latest = std::shared_ptr<actors::latest<T>>;
+template <class T>
+shared_latest<T> make_latest(std::shared_ptr<const T> first = nullptr) {
+  return std::make_shared<actors::latest<T>>(std::move(first));
+}
+using find_raft_peer =
+    std::function<std::optional<actors::distant_raft_peer_actor>(const std::string& server_id)>;
+
+// What actors publish about the cluster, for any thread.
+struct cluster_view {
   actors::leadership leads;
-  std::shared_ptr<void> seen_state_guard;  // takes `leads` out of process_seen_state()
-  actors::key_watchers watchers;
-  actors::key_watchers catalog_followers;
   std::shared_ptr<actors::link::link_directory> servers =
       std::make_shared<actors::link::link_directory>();
-  // What a server knows of other datacenters; empty until its pools were looked at.
-  std::shared_ptr<actors::latest<actors::wan::federation>> datacenters =
-      std::make_shared<actors::latest<actors::wan::federation>>(
-          std::make_shared<const actors::wan::federation>());
+  // Of a server; empty until its pools were looked at.
+  shared_latest<actors::wan::federation> datacenters =
+      make_latest(std::make_shared<const actors::wan::federation>());
+  std::shared_ptr<actors::node_directory> nodes = std::make_shared<actors::node_directory>();
+
+  find_raft_peer raft_peer_finder() const;
+};
+
+// The data directory, and a server's log and state.
+struct node_data {
+  agent_config& config;
+  cluster_view& view;
+  std::string id = {};
+  std::unique_ptr<development_directory> temporary = {};
+  std::optional<storage::data_directory> directory = {};
+  actors::raft::raft_storage storage = {};
+  storage::cluster_identity cluster = {};  // as it was at the start
+  bool is_new_server = false;
+  std::shared_ptr<copy_check> copies = {};  // of a server with a data directory
+
+  messages::result<void> open_data(const node_security& security);
+  messages::result<void> open_state(const node_security& security);
+  messages::result<void> refuse_copy(const storage::server_storage& server,
+                                     const node_security& security);
+  void give_cluster(actors::raft::raft_group_needs& needs) const;
+  // Restarts without the data, as a server of `successor` or else of the same history.
+  void refetch(const std::string& reason, std::optional<messages::history_id> successor) const;
+  std::string gossip_address() const;
+  // Whether policies, roles and tokens for all datacenters are written in this one.
+  bool is_primary() const { return config.primary_datacenter == config.datacenter; }
+};
+
+// Certificates, tokens and access control.
+struct node_security {
+  const agent_config& config;
+  const cluster_view& view;
+  const node_data& data;
+  // A reload replaces them; null: there is no certificate.
+  struct certificates {
+    using context = actors::net::tls_context;
+    shared_latest<context> https = make_latest<context>();
+    shared_latest<context> dns = make_latest<context>();
+    shared_latest<context> grpc = make_latest<context>();
+    shared_latest<context> accepting = make_latest<context>();
+    shared_latest<context> dialling = make_latest<context>();
+    shared_latest<context> checks = make_latest<context>();
+  } tls = {};
   std::shared_ptr<actors::agent_tokens> tokens = std::make_shared<actors::agent_tokens>();
-  actors::access_rules access;  // null: everybody may do everything
-  std::shared_ptr<actors::document_cache> auth_documents =
-      std::make_shared<actors::document_cache>();
-  std::shared_ptr<actors::tokens::state_access> state_access;  // the same, of a server
-  actors::access_rules registry_access;  // a client agent's; see told_access::for_registry
-  std::shared_ptr<actors::primary_tokens> primary_tokens;  // of a secondary's server
+  actors::access_rules access = {};  // null: everybody may do everything
+  std::shared_ptr<actors::tokens::state_access> state_access = {};  // the same, of a server
+  actors::access_rules registry_access = {};  // a client agent's; see told_access::for_registry
+  std::shared_ptr<actors::primary_tokens> primary_tokens = {};  // of a secondary's server
+
+  messages::result<void> load_tls(const agent_config& from) const;
+  messages::result<void> start_access();
+  void seal_links(actors::link::link_options& options) const;
+  void identify_peers(actors::link::link_options& options) const;
+  void keep(const actors::m::OwnCredentials& credentials, const agent_config& current) const;
+  actors::m::EnrollmentTerms enrollment_terms() const;
+};
+
+// The actor system and its threads. It stops what it owns in the reverse order.
+struct actor_host {
+  // Rung when it ends: for who waits for others, or writes for long.
+  std::shared_ptr<actors::bell> ends = std::make_shared<actors::bell>();
   caf::actor_system_config settings;
   std::unique_ptr<caf::actor_system> system;
   actors::supervisor supervisor;
   std::vector<std::unique_ptr<actors::io_thread>> threads;
+  std::vector<std::shared_ptr<actors::router::handler_table>> handlers;  // of each
   // Gossip and RPC links. It serves no client, so their load cannot delay a heartbeat.
   std::unique_ptr<actors::io_thread> control_thread;
-  std::unique_ptr<actors::io_thread> sidecar_thread;  // null: no sidecars are hosted
-  std::unique_ptr<prober_factory> probers;
-  std::unique_ptr<prober_factory> external_probers;
-  std::shared_ptr<actors::request_limits> limits = std::make_shared<actors::request_limits>(&leads);
-  std::shared_ptr<actors::rate_limit> calls = std::make_shared<actors::rate_limit>();
-  actors::shared_number connections_per_client_max = messages::limits::connections_per_client_max;
-  std::unique_ptr<actors::watches::watches> watches;
-  std::unique_ptr<actors::remote_exec::remote_executor> jobs;  // null: none is run here
-  std::unique_ptr<http_front> http;
-  std::unique_ptr<dns_front> dns;
-  dns_resolvers resolvers;
-  std::shared_ptr<gateway::grpc::server> grpc;
-  caf::actor xds;
-  caf::actor grpc_services;
-  std::shared_ptr<actors::net::socket_claim> peering_claim;  // null: this agent does not peer
 
-  std::unique_ptr<gossip_pools> gossip;
-  std::unique_ptr<actors::raft::raft_threads> raft_threads;
+  void start();
+  template <class Handle>
+  Handle own(Handle actor) {
+    return supervisor.own(std::move(actor));
+  }
+  template <actors::answerer Who>
+  void add_handler(const actors::handler_actor<Who>& actor) {
+    for (const auto& table : handlers)
+      table->add<Who>(actor);
+  }
+  void join();  // waits for the actors, and then ends the threads
+  void release();
+};
+
+// What every owner of actors starts from.
+struct node_base {
+  agent_config& config;
+  cluster_view& view;
+  const node_data& data;
+  const node_security& security;
+  actor_host& host;
+};
+
+// The gossip pools.
+struct membership : node_base {
+  std::unique_ptr<gossip_pools> gossip = {};
+  actors::pool_operator_actor pools = {};
+  bool is_observed = false;  // other agents would report it if it stopped now
+
+  messages::result<void> start_gossip();
+  void start_observer(const actors::router_actor& router);
+  void record_servers();
+  void announce_stop();
+  // Of the LAN pool's members, for any thread.
+  std::function<std::size_t()> counter() const {
+    return [known = gossip.get()] { return known->lan_members(); };
+  }
+};
+
+struct server_handles {
+  actors::raft::raft_group raft;
+  std::vector<thread_readers> readers;  // of each thread
+  actors::peering_actor peering;
+  actors::leader_duties_actor duties;
+};
+
+// Raft, the readers of its state, and the leader's duties. Empty on a client agent.
+struct server_actors : node_base, server_handles {
+  const membership& members;
+  actors::key_watchers watchers = {};
+  actors::key_watchers catalog_followers = {};
+  std::unique_ptr<actors::raft::raft_threads> raft_threads = {};
+  std::shared_ptr<actors::raft::current_snapshot_rules> snapshots = actors::raft::make_current();
+  std::vector<std::shared_ptr<actors::shared_answers>> shared = {};  // of each thread
   std::shared_ptr<actors::replication::status_board> replication_board =
       std::make_shared<actors::replication::status_board>();
-  // A reload replaces them; null: there is no certificate.
-  struct certificates {
-    using shared = std::shared_ptr<actors::latest<actors::net::tls_context>>;
-    shared https = std::make_shared<actors::latest<actors::net::tls_context>>();
-    shared dns = std::make_shared<actors::latest<actors::net::tls_context>>();
-    shared grpc = std::make_shared<actors::latest<actors::net::tls_context>>();
-    shared accepting = std::make_shared<actors::latest<actors::net::tls_context>>();
-    shared dialling = std::make_shared<actors::latest<actors::net::tls_context>>();
-    shared checks = std::make_shared<actors::latest<actors::net::tls_context>>();
-  } tls;
-  std::shared_ptr<actors::latest<actors::m::AclReplication>> acl_replication =
-      std::make_shared<actors::latest<actors::m::AclReplication>>(
-          std::make_shared<actors::m::AclReplication>());
-  std::shared_ptr<copy_check> copies;  // of a server with a data directory
-  std::shared_ptr<actors::node_directory> nodes = std::make_shared<actors::node_directory>();
-  std::vector<std::shared_ptr<actors::shared_answers>> shared;  // of each thread of a server
-  std::shared_ptr<const actors::published_services> services;
-  shared_mesh_actors mesh = std::make_shared<actors::latest<mesh_actors>>();
-  actors::mesh_proxy::hosting_status hosting;
-  std::atomic<bool> is_leaving = false;
-  bool is_observed = false;  // other agents would report it if it stopped now
-  std::shared_ptr<actors::latest<messages::AgentSelf>> reloaded_self =
-      std::make_shared<actors::latest<messages::AgentSelf>>();
-  std::shared_ptr<actors::latest<actors::reloaded_duties>> reloaded_duties =
-      std::make_shared<actors::latest<actors::reloaded_duties>>();
+  shared_latest<messages::AclReplication> acl_replication =
+      make_latest(std::make_shared<const messages::AclReplication>());
+  shared_latest<actors::reloaded_duties> reloaded_duties = make_latest<actors::reloaded_duties>();
+  std::shared_ptr<actors::net::socket_claim> peering_claim = {};  // null: this agent does not peer
 
-  ~parts() { stop(); }
+  messages::result<void> start();
+  void start_replicators(const actors::router_actor& router);
+  void start_leader_duties(const actors::router_actor& router,
+                           const actors::agent_self_actor& self);
+  std::optional<raft_departure> departure() const;  // unset on a client agent
 
-  messages::result<void> open_data();
-  messages::result<void> open_state();
-  messages::result<void> refuse_copy(const storage::server_storage& server);
-  std::string gossip_address() const;
-  void give_cluster(actors::raft::raft_group_needs& needs) const;
-  messages::result<void> start_access();
-  messages::result<void> start_gossip();
-  messages::result<void> start_servers_actors();
+ private:
+  messages::result<void> start_raft();
   void start_readers();
   void start_autopilot();
   void start_node_excluder();
   void start_check_coordinator();
-  void start_external_checker();
-  void start_problem_monitor();
-  void start_observer();
-  void announce_stop();
   void start_archives();
   void start_peering();
   messages::result<void> start_snapshot_schedule();
+};
+
+struct rpc_handles {
+  std::vector<actors::router_actor> routers;
+  // For what the agent itself asks: it waits for a client agent's first server, too.
+  std::vector<actors::router_actor> own_routers;
+  actors::link::peer_links_actor links;
+  actors::request_cache_actor cache;
+};
+
+// The request path: routers, links to servers, and the request cache.
+struct rpc_actors : node_base, rpc_handles {
+  const membership& members;
+  const server_actors& server;
+  std::shared_ptr<actors::request_limits> limits =
+      std::make_shared<actors::request_limits>(&view.leads);
+  std::shared_ptr<actors::rate_limit> calls = std::make_shared<actors::rate_limit>();
+  std::shared_ptr<actors::document_cache> auth_documents =
+      std::make_shared<actors::document_cache>();
+  std::shared_ptr<void> seen_state_guard = {};  // takes `leads` out of process_seen_state()
+
   void start_routers();
-  actors::router::other_servers other_servers() const;
-  using find_raft_peer =
-      std::function<std::optional<actors::distant_raft_peer_actor>(const std::string& server_id)>;
-  find_raft_peer raft_peer_finder() const;
   messages::result<void> start_links();
   void start_federator();
-  void start_replicators();
-  messages::result<void> load_tls(const agent_config& from) const;
-  void keep(const actors::m::OwnCredentials& credentials, const agent_config& current) const;
-  actors::m::EnrollmentTerms enrollment_terms() const;
-  void record_servers();
-  void identify_peers(actors::link::link_options& options) const;
-  void seal_links(actors::link::link_options& options) const;
-  // Whether policies, roles and tokens for all datacenters are written in this one.
-  bool is_primary() const { return config.primary_datacenter == config.datacenter; }
+  void start_cache();
+  actors::router::other_servers other_servers() const;
+
+ private:
   void give_access(actors::router::router_needs& needs, actors::io_thread& home);
   void track_seen_state(actors::link::link_options& options);
-  void start_cluster_monitor(std::function<void()> give_up);
-  // Restarts without the data, as a server of `successor` or else of the same history.
-  void refetch(const std::string& reason, std::optional<messages::history_id> successor) const;
-  void start_cache();
+};
+
+struct agent_handles {
+  actors::local_registry_actor registry;
+  actors::event_actor events;
+  actors::agent_self_actor self;
+  actors::node_actor keeper;
+  actors::leaf_keeper_actor leaves;
+  actors::state_restorer_actor restorer;
+  caf::actor problem_monitor;
+  caf::actor cluster_monitor;
+};
+
+// What an agent does for its own node: services, checks, proxies, watches, monitors and reloads.
+struct agent_actors : node_base, agent_handles {
+  const membership& members;
+  const server_actors& server;
+  const rpc_actors& rpc;
+  std::unique_ptr<prober_factory> probers = {};
+  std::unique_ptr<prober_factory> external_probers = {};
+  std::shared_ptr<const actors::published_services> services = {};
+  std::unique_ptr<actors::watches::watches> watches = {};
+  std::unique_ptr<actors::remote_exec::remote_executor> jobs = {};  // null: none is run here
+  shared_mesh_actors mesh = make_latest<mesh_actors>();
+  actors::mesh_proxy::hosting_status hosting = {};
+  std::unique_ptr<actors::io_thread> sidecar_thread = {};  // null: no sidecars are hosted
+  std::atomic<bool> is_leaving = false;
+  std::vector<std::shared_ptr<actors::statsd_sink>> statistics = {};
+  // A reload changes these.
+  shared_latest<actors::metrics_naming> naming = make_latest<actors::metrics_naming>();
+  shared_latest<messages::AgentSelf> reloaded_self = make_latest<messages::AgentSelf>();
+  actors::shared_number connections_per_client_max = messages::limits::connections_per_client_max;
+  dns_resolvers resolvers = {};
+
   messages::result<void> start_registry();
+  void start_external_checker();
   void start_events();
+  messages::result<void> start_self();
+  void start_keeper(std::function<messages::result<void>()> on_leave);
   void start_leaves();
   void start_mesh();
-  void end_mesh();
-  void release_sidecar_hosts();
-  void start_restorer();
-  messages::result<void> start_self();
-  messages::result<void> give_telemetry(actors::agent_self_needs& needs);
-  void start_leader_duties();
   messages::result<void> register_configured();
+  void start_restorer();
+  void start_problem_monitor(const caf::actor& xds);
+  void start_cluster_monitor(std::function<void()> give_up);
+  void release();  // after the actors have ended
+
+ private:
+  messages::result<void> give_telemetry(actors::agent_self_needs& needs);
   void apply(const agent_config& wanted) const;
   void publish_reload(const agent_config& in_effect);
-  void start_keeper(std::function<messages::result<void>()> on_leave);
-  messages::result<void> start_http();
-  messages::result<void> start_dns();
+  void release_sidecar_hosts();
+};
+
+// HTTP, DNS and gRPC.
+struct api_listeners : node_base {
+  const membership& members;
+  server_actors& server;
+  const rpc_actors& rpc;
+  agent_actors& local;
+  std::unique_ptr<http_front> http = {};
+  std::unique_ptr<dns_front> dns = {};
+  std::shared_ptr<gateway::grpc::server> grpc = {};
+  caf::actor xds = {};
+
   void open_grpc();
   void start_grpc();
-  void stop_grpc_listeners();
-  void end_grpc();
-  std::optional<raft_departure> departure() const;  // unset on a client agent
+  messages::result<void> start_http();
+  messages::result<void> start_dns();
   void stop_listening();
   void stop();
+};
+
+struct node::parts {
+  explicit parts(agent_config given) : config(std::move(given)) {}
+  ~parts();
+
+  messages::result<void> start(callbacks tell);
+
+  agent_config config;
+  cluster_view view;
+  node_data data{config, view};
+  node_security security{config, view, data};
+  actor_host host;
+  node_base base{config, view, data, security, host};
+  membership members{base};
+  server_actors server{base, {}, members};
+  rpc_actors rpc{base, {}, members, server};
+  agent_actors local{base, {}, members, server, rpc};
+  api_listeners api{base, members, server, rpc, local};
 };
 
 }  // namespace troupe::agent

@@ -37,21 +37,21 @@ void publish_facts(const agent_config& config, const std::string& id) {
 
 }  // namespace
 
-node::parts::find_raft_peer node::parts::raft_peer_finder() const {
+find_raft_peer cluster_view::raft_peer_finder() const {
   return [known = servers](const std::string& server) {
     const auto found = known->find({server});
     return found ? std::optional(found->raft_peer) : std::nullopt;
   };
 }
 
-actors::router::other_servers node::parts::other_servers() const {
+actors::router::other_servers rpc_actors::other_servers() const {
   actors::router::other_servers others;
-  others.find = [known =
-                     servers](const std::string& server) -> std::optional<actors::router_actor> {
+  others.find =
+      [known = view.servers](const std::string& server) -> std::optional<actors::router_actor> {
     const auto found = known->find({server});
     return found ? std::optional(found->router) : std::nullopt;
   };
-  others.ids = [known = servers, own = config.datacenter] {
+  others.ids = [known = view.servers, own = config.datacenter] {
     std::vector<std::string> ids;
     for (const auto all = known->all(); const auto& [server, link] : *all) {
       if (link.server.datacenter() == own)
@@ -59,24 +59,24 @@ actors::router::other_servers node::parts::other_servers() const {
     }
     return ids;
   };
-  others.ever_knew_any = [known = servers] { return known->ever_knew_any(); };
+  others.ever_knew_any = [known = view.servers] { return known->ever_knew_any(); };
   if (!config.server)
-    others.pool_members = [pools = gossip.get()] { return pools->lan_members(); };
-  if (!gossip->wan())
+    others.pool_members = members.counter();
+  if (!members.gossip->wan())
     return others;
-  others.of =
-      [known = datacenters](const std::string& name) -> std::optional<std::vector<std::string>> {
+  others.of = [known = view.datacenters](
+                  const std::string& name) -> std::optional<std::vector<std::string>> {
     const auto all = known->load();
     const auto* found = all->find(name);
     return found ? std::optional(found->ids) : std::nullopt;
   };
-  others.datacenters = [known = datacenters, own = config.datacenter] {
+  others.datacenters = [known = view.datacenters, own = config.datacenter] {
     std::vector<std::string> names;
     for (const auto all = known->load(); const auto& one : all->datacenters)
       names.push_back(one.name);
     return names.empty() ? std::vector{own} : names;
   };
-  others.expected_datacenters = [known = datacenters, own = config.datacenter] {
+  others.expected_datacenters = [known = view.datacenters, own = config.datacenter] {
     const auto all = known->load();
     std::vector names{own};
     for (const auto& one : all->datacenters) {
@@ -86,15 +86,16 @@ actors::router::other_servers node::parts::other_servers() const {
     names.insert(names.end(), all->unseen.begin(), all->unseen.end());
     return names;
   };
-  others.older_server = [known = datacenters] { return known->load()->older_server; };
+  others.older_server = [known = view.datacenters] { return known->load()->older_server; };
   return others;
 }
 
-void node::parts::start_routers() {
-  publish_facts(config, id);
-  lookups = supervisor.own(actors::lookup::spawn_lookup(*system));
+void rpc_actors::start_routers() {
+  publish_facts(config, data.id);
+  const auto lookups = host.own(actors::lookup::spawn_lookup(*host.system));
+  host.add_handler<actors::answerer::lookup>(lookups);
   const auto signing = std::make_shared<actors::signing_limit>();
-  for (std::size_t i = 0; i < threads.size(); ++i) {
+  for (std::size_t i = 0; i < host.threads.size(); ++i) {
     actors::router::router_needs needs;
     needs.datacenter = config.datacenter;
     needs.connect_enabled = config.connect_enabled;
@@ -102,66 +103,59 @@ void node::parts::start_routers() {
     needs.random_seed = actors::random_seed();
     needs.new_id = random_uuid;
     needs.calls = calls;
-    needs.lookups = lookups;
+    needs.handlers = host.handlers[i];
     if (config.server) {
-      needs.kv_shard = readers[i].kv_shard;
-      needs.catalog = readers[i].catalog;
-      needs.state_reader = readers[i].state_reader;
-      needs.raft_peer = raft.peer;
-      needs.handlers.set(actors::answerer::session_keeper, sessions);
-      needs.handlers.set(actors::answerer::coordinates, coordinates);
-      needs.handlers.set(actors::answerer::pools, pools);
-      needs.leads = &leads;
+      needs.kv_shard = server.readers[i].kv_shard;
+      needs.catalog = server.readers[i].catalog;
+      needs.state_reader = server.readers[i].state_reader;
+      needs.raft_peer = server.raft.peer;
+      needs.leads = &view.leads;
       needs.limits = limits;
       needs.searches_for_relays = i == 0;
       needs.signing = signing;
-      needs.handlers.set(actors::answerer::autopilot, autopilot);
-      needs.handlers.set(actors::answerer::node_excluder, node_excluder);
-      needs.handlers.set(actors::answerer::check_coordinator, check_coordinator);
-      if (check_coordinator)
+      if (config.checks.external)
         needs.prepare_external_checks = [this](messages::RegisterRequest& request) {
-          return actors::external::prepare_registration(storage.machine->state(), request);
+          return actors::external::prepare_registration(data.storage.machine->state(), request);
         };
-      needs.handlers.set(actors::answerer::archives, archives);
       if (config.enrollment.gives_certificates())
-        needs.enrollment = [this] { return enrollment_terms(); };
-      give_access(needs, *threads[i]);
+        needs.enrollment = [this] { return security.enrollment_terms(); };
+      give_access(needs, *host.threads[i]);
     } else {
-      needs.agent_token = [own = tokens] { return own_token(*own); };
+      needs.agent_token = [own = security.tokens] { return own_token(*own); };
     }
-    routers.push_back(supervisor.own(actors::router::spawn_router(*system, *threads[i], needs)));
+    routers.push_back(
+        host.own(actors::router::spawn_router(*host.system, *host.threads[i], needs)));
     if (config.server)
-      readers[i].router->store(std::make_shared<const caf::weak_actor_ptr>(
+      server.readers[i].router->store(std::make_shared<const caf::weak_actor_ptr>(
           caf::actor_cast<caf::weak_actor_ptr>(routers.back())));
     needs.others.ever_knew_any = {};
     own_routers.push_back(config.server ? routers.back()
-                                        : supervisor.own(actors::router::spawn_router(
-                                              *system, *threads[i], std::move(needs))));
+                                        : host.own(actors::router::spawn_router(
+                                              *host.system, *host.threads[i], std::move(needs))));
   }
   caf::anon_send(lookups, routers.front());
 }
 
 // Other servers and client agents reach this one by its links from here on.
-result<void> node::parts::start_links() {
+result<void> rpc_actors::start_links() {
   actors::link::peer_links_needs needs;
-  needs.own.set_node_id(id);
+  needs.own.set_node_id(data.id);
   needs.own.set_node(config.node_name);
   needs.own.set_datacenter(config.datacenter);
   needs.own.set_server(config.server);
-  needs.own.set_gossip_address(gossip_address());
-  needs.options.is_own_address = [own = gossip_address(),
-                                  identity = gossip->identity()](const std::string& address) {
-    return address == own || address == identity().alias;
-  };
+  needs.own.set_gossip_address(data.gossip_address());
+  needs.options.is_own_address =
+      [own = data.gossip_address(), identity = members.gossip->identity()](
+          const std::string& address) { return address == own || address == identity().alias; };
   if (config.server && config.drill.empty())
     needs.listen = {config.addresses.bind, static_cast<std::uint16_t>(config.ports.server)};
   needs.dial_from = config.addresses.bind;
-  needs.directory = servers;
-  for (std::size_t i = 0; i < threads.size(); ++i)
-    needs.routers.push_back({threads[i].get(), routers[i]});
-  needs.routers.push_back({control_thread.get(), routers.back()});
+  needs.directory = view.servers;
+  for (std::size_t i = 0; i < host.threads.size(); ++i)
+    needs.routers.push_back({host.threads[i].get(), routers[i]});
+  needs.routers.push_back({host.control_thread.get(), routers.back()});
   needs.reserves_last_router = true;
-  needs.raft_peer = raft.peer;
+  needs.raft_peer = server.raft.peer;
   if (config.server)
     needs.limits = limits;
   needs.options.request_timeout = config.limits.request_timeout;
@@ -171,34 +165,35 @@ result<void> node::parts::start_links() {
   else
     needs.options.inbound_per_address_max = needs.options.inbound_max;
   if (!config.server) {
-    needs.options.pool_members = [pools = gossip.get()] { return pools->lan_members(); };
-    needs.options.on_replaced =
-        actors::servers::make_rejoiner(*system, gossip->lan(), needs.options.pool_members);
+    needs.options.pool_members = members.counter();
+    needs.options.on_replaced = actors::servers::make_rejoiner(*host.system, members.gossip->lan(),
+                                                               needs.options.pool_members);
   }
   needs.random_seed = actors::random_seed();
   track_seen_state(needs.options);
-  seal_links(needs.options);
-  identify_peers(needs.options);
-  auto opened = actors::link::spawn_peer_links(*system, *control_thread, std::move(needs));
+  security.seal_links(needs.options);
+  security.identify_peers(needs.options);
+  auto opened =
+      actors::link::spawn_peer_links(*host.system, *host.control_thread, std::move(needs));
   if (!opened)
     return opened.error();
-  links = supervisor.own(opened->actor);
+  links = host.own(opened->actor);
   actors::servers::server_keeper_needs wishes;
-  wishes.self = id;
+  wishes.self = data.id;
   wishes.datacenter = config.datacenter;
-  wishes.pool = gossip->lan();
+  wishes.pool = members.gossip->lan();
   wishes.tell_links = [to = links](const actors::m::KnownServers& known) {
     caf::anon_send(to, known);
   };
-  wishes.raft_peer = raft.peer;
-  wishes.find_server = raft_peer_finder();
-  wishes.import_snapshot = snapshot_importer(*directory, config);
-  supervisor.own(actors::servers::spawn_server_keeper(*system, std::move(wishes)));
+  wishes.raft_peer = server.raft.peer;
+  wishes.find_server = view.raft_peer_finder();
+  wishes.import_snapshot = snapshot_importer(*data.directory, config);
+  host.own(actors::servers::spawn_server_keeper(*host.system, std::move(wishes)));
   return {};
 }
 
 // As the LAN pool prints it.
-std::string node::parts::gossip_address() const {
+std::string node_data::gossip_address() const {
   const auto ip = actors::gossip::ip_address::parse(config.addresses.advertise);
   return ip ? messages::host_port(ip->text(), std::to_string(config.ports.serf_lan))
             : std::string();

@@ -23,23 +23,23 @@ void repeat_disk_work(actors::io_thread& home, const std::function<void()>& work
 
 }  // namespace
 
-void node::parts::track_seen_state(actors::link::link_options& options) {
+void rpc_actors::track_seen_state(actors::link::link_options& options) {
   auto& seen = actors::process_seen_state();
   options.seen = &seen;
-  options.server = config.server ? &leads : nullptr;
-  options.nodes = nodes;
+  options.server = config.server ? &view.leads : nullptr;
+  options.nodes = view.nodes;
   const auto elections = 20 * config.raft.timing.election_timeout;
   seen.reset(config.datacenter, options.server,
              std::max(actors::history::default_election_wait,
                       std::chrono::ceil<std::chrono::milliseconds>(elections)));
-  const auto files = std::make_shared<seen_state_files>(directory->path(), config.datacenter);
+  const auto files = std::make_shared<seen_state_files>(data.directory->path(), config.datacenter);
   files->load(seen);
   seen_state_guard = {nullptr, [files, &seen, is_client = !config.server](void*) {
                         if (is_client)  // a server's log says when its cluster was last live
                           files->save(seen, true);
                         seen.reset({}, nullptr);
                       }};
-  auto& home = *threads.front();
+  auto& home = *host.threads.front();
   home.post([&home, files, &seen] {
     repeat_disk_work(home, [files, &seen] {
       storage::process_disk_reserve().refresh();
@@ -48,33 +48,35 @@ void node::parts::track_seen_state(actors::link::link_options& options) {
   });
 }
 
-void node::parts::start_cluster_monitor(std::function<void()> give_up) {
+void agent_actors::start_cluster_monitor(std::function<void()> give_up) {
   actors::cluster_monitor::dependencies given;
   given.datacenter = config.datacenter;
   given.node = config.node_name;
-  given.id = id;
-  given.access = access;
-  given.servers = servers;
-  given.pool = caf::actor_cast<caf::actor>(gossip->lan());
-  given.pool_members = [pools = gossip.get()] { return pools->lan_members(); };
+  given.id = data.id;
+  given.access = security.access;
+  given.servers = view.servers;
+  given.pool = members.gossip->lan();
+  given.pool_members = members.counter();
   if (config.server) {
-    given.server = &leads;
-    given.raft_peer = caf::actor_cast<caf::actor>(raft.peer);
-    given.leader_duties = caf::actor_cast<caf::actor>(duties);
-    given.nodes = nodes;
-    if (copies)
-      given.on_survey = [&home = *threads.front(), check = copies,
-                         identity = gossip->identity()](const auto& survey) {
+    given.server = &view.leads;
+    given.raft_peer = caf::actor_cast<caf::actor>(server.raft.peer);
+    given.leader_duties = caf::actor_cast<caf::actor>(server.duties);
+    given.nodes = view.nodes;
+    if (data.copies)
+      given.on_survey = [&home = *host.threads.front(), check = data.copies,
+                         identity = members.gossip->identity()](const auto& survey) {
         home.post([=, &home] { check->on_survey(home.context(), survey, identity().status); });
       };
     given.join = [this](messages::history_id successor, const std::string& reason) {
-      refetch(reason, successor);
+      data.refetch(reason, successor);
     };
-    if (config.bootstrap && (is_new_server || config.source.has_bootstrap_snapshot()))
+    if (config.bootstrap && (data.is_new_server || config.source.has_bootstrap_snapshot()))
       given.give_up = std::move(give_up);
   }
-  cluster_monitor =
-      supervisor.own(actors::cluster_monitor::spawn_cluster_monitor(*system, std::move(given)));
+  const auto monitor =
+      host.own(actors::cluster_monitor::spawn_cluster_monitor(*host.system, std::move(given)));
+  host.add_handler<actors::answerer::cluster_monitor>(monitor);
+  cluster_monitor = caf::actor_cast<caf::actor>(monitor);
 }
 
 }  // namespace troupe::agent

@@ -70,118 +70,132 @@ messages::AutopilotConfiguration first_autopilot(const autopilot_options& option
 
 }  // namespace
 
-result<void> node::parts::start_servers_actors() {
+result<void> server_actors::start() {
+  if (auto started = start_raft(); !started)
+    return started;
+  start_readers();
+  start_autopilot();
+  start_node_excluder();
+  start_check_coordinator();
+  start_archives();
+  if (config.drill.empty())
+    start_peering();
+  return start_snapshot_schedule();
+}
+
+result<void> server_actors::start_raft() {
   actors::raft::raft_group_needs needs;
-  needs.storage = storage;
-  needs.options = raft_options_of(config, id);
-  give_cluster(needs);
+  needs.storage = data.storage;
+  needs.options = raft_options_of(config, data.id);
+  data.give_cluster(needs);
   needs.random_seed = actors::random_seed();
-  needs.shared = &leads;
+  needs.shared = &view.leads;
   needs.watchers = &watchers;
   needs.catalog_followers = &catalog_followers;
-  if (state_access)
-    needs.access_changed = [known = state_access] { known->changed(); };
-  needs.send_to_server = actors::link::raft_sender(servers);
-  needs.find_server = raft_peer_finder();
+  if (security.state_access)
+    needs.access_changed = [known = security.state_access] { known->changed(); };
+  needs.send_to_server = actors::link::raft_sender(view.servers);
+  needs.find_server = view.raft_peer_finder();
   snapshots->store(std::make_shared<actors::raft::snapshot_rules>(config.raft.snapshots));
   needs.rules = snapshots;
-  raft_threads = std::make_unique<actors::raft::raft_threads>(*system);
+  raft_threads = std::make_unique<actors::raft::raft_threads>(*host.system);
   needs.threads = raft_threads.get();
-  auto group = actors::raft::spawn_raft_group(*system, std::move(needs));
+  auto group = actors::raft::spawn_raft_group(*host.system, std::move(needs));
   if (!group)
     return group.error();
   raft = std::move(*group);
-  supervisor.own(raft.state_machine);
-  supervisor.own(raft.log_writer);
-  supervisor.own(raft.peer);
-  sessions = supervisor.own(
-      actors::session::spawn_session_keeper(*system, {.state = &storage.machine->state(),
-                                                      .raft_peer = raft.peer,
-                                                      .state_machine = raft.state_machine,
-                                                      .new_id = random_uuid,
-                                                      .ttl_min = config.session_ttl_min,
-                                                      .threads = raft_threads.get()}));
-  supervisor.own(actors::expiry::spawn_key_expirer(*system, {.state = &storage.machine->state(),
-                                                             .raft_peer = raft.peer,
-                                                             .state_machine = raft.state_machine,
-                                                             .unix_now_ns = actors::unix_now_ns}));
+  host.own(raft.state_machine);
+  host.own(raft.log_writer);
+  host.own(raft.peer);
+  host.add_handler<actors::answerer::session_keeper>(host.own(
+      actors::session::spawn_session_keeper(*host.system, {.state = &data.storage.machine->state(),
+                                                           .raft_peer = raft.peer,
+                                                           .state_machine = raft.state_machine,
+                                                           .new_id = random_uuid,
+                                                           .ttl_min = config.session_ttl_min,
+                                                           .threads = raft_threads.get()})));
+  host.own(actors::expiry::spawn_key_expirer(*host.system, {.state = &data.storage.machine->state(),
+                                                            .raft_peer = raft.peer,
+                                                            .state_machine = raft.state_machine,
+                                                            .unix_now_ns = actors::unix_now_ns}));
   return {};
 }
 
-void node::parts::start_readers() {
-  coordinates = supervisor.own(
-      actors::coordinates::spawn_coordinate_batcher(*system, {.raft_peer = raft.peer}));
+void server_actors::start_readers() {
+  host.add_handler<actors::answerer::coordinates>(host.own(
+      actors::coordinates::spawn_coordinate_batcher(*host.system, {.raft_peer = raft.peer})));
   const auto overviews = std::make_shared<actors::reads::kept_overviews>();
   const auto lists = std::make_shared<actors::reads::list_cache>();
-  actors::reads::sweep_periodically(*threads.front(), lists, storage.machine->state());
-  for (auto& thread : threads) {
+  actors::reads::sweep_periodically(*host.threads.front(), lists, data.storage.machine->state());
+  for (auto& thread : host.threads) {
     shared.push_back(std::make_shared<actors::shared_answers>());
     const auto router = std::make_shared<actors::latest<caf::weak_actor_ptr>>();
-    const actors::reads::reader_needs needs{.state = &storage.machine->state(),
-                                            .leads = &leads,
+    const actors::reads::reader_needs needs{.state = &data.storage.machine->state(),
+                                            .leads = &view.leads,
                                             .raft_peer = raft.peer,
                                             .state_machine = raft.state_machine,
                                             .jitter_seed = actors::random_seed(),
                                             .watchers = &watchers,
                                             .catalog_followers = &catalog_followers,
-                                            .access = access,
+                                            .access = security.access,
                                             .shared = shared.back(),
                                             .overviews = overviews,
                                             .lists = lists,
                                             .router = router};
-    readers.push_back({supervisor.own(actors::reads::spawn_kv_shard(*system, *thread, needs)),
-                       supervisor.own(actors::reads::spawn_catalog(*system, *thread, needs)),
-                       supervisor.own(actors::reads::spawn_state_reader(*system, *thread, needs)),
+    readers.push_back({host.own(actors::reads::spawn_kv_shard(*host.system, *thread, needs)),
+                       host.own(actors::reads::spawn_catalog(*host.system, *thread, needs)),
+                       host.own(actors::reads::spawn_state_reader(*host.system, *thread, needs)),
                        router});
   }
 }
 
-void node::parts::start_autopilot() {
+void server_actors::start_autopilot() {
   actors::autopilot::autopilot_needs needs;
-  needs.self = id;
+  needs.self = data.id;
   needs.raft_peer = raft.peer;
   needs.reader = readers.front().state_reader;
-  needs.pool = gossip->lan();
-  needs.find_server = raft_peer_finder();
+  needs.pool = members.gossip->lan();
+  needs.find_server = view.raft_peer_finder();
   needs.unix_now_ns = actors::unix_now_ns;
   needs.first = first_autopilot(config.autopilot);
   needs.state_check_interval = config.raft.state_check_interval;
   needs.new_cluster_id = actors::random_seed() | 1U;
-  autopilot = supervisor.own(actors::autopilot::spawn_autopilot(*system, std::move(needs)));
+  host.add_handler<actors::answerer::autopilot>(
+      host.own(actors::autopilot::spawn_autopilot(*host.system, std::move(needs))));
 }
 
-void node::parts::start_archives() {
-  archives = supervisor.own(
-      actors::snapshots::spawn_archive_keeper(*system, {.machine = storage.machine,
-                                                        .folder = directory->path(),
-                                                        .raft_peer = raft.peer,
-                                                        .leads = &leads,
-                                                        .new_id = random_uuid,
-                                                        .unix_now_ns = actors::unix_now_ns,
-                                                        .datacenter = config.datacenter}));
+void server_actors::start_archives() {
+  host.add_handler<actors::answerer::archives>(host.own(
+      actors::snapshots::spawn_archive_keeper(*host.system, {.machine = data.storage.machine,
+                                                             .folder = data.directory->path(),
+                                                             .raft_peer = raft.peer,
+                                                             .leads = &view.leads,
+                                                             .new_id = random_uuid,
+                                                             .unix_now_ns = actors::unix_now_ns,
+                                                             .datacenter = config.datacenter})));
 }
 
-result<void> node::parts::start_snapshot_schedule() {
+result<void> server_actors::start_snapshot_schedule() {
   const auto& wanted = config.saved_snapshots;
   if (!wanted.are_wanted())
     return {};
-  auto schedule = open_schedule(wanted, directory->path(), ends->descriptor());
+  auto schedule = open_schedule(wanted, data.directory->path(), host.ends->descriptor());
   if (!schedule)
     return schedule.error();
-  supervisor.own(
-      actors::snapshots::spawn_snapshot_schedule(*system, {.schedule = std::move(*schedule),
-                                                           .datacenter = config.datacenter,
-                                                           .machine = storage.machine,
-                                                           .raft_peer = raft.peer,
-                                                           .unix_now_ns = actors::unix_now_ns,
-                                                           .end = ends}));
+  host.own(
+      actors::snapshots::spawn_snapshot_schedule(*host.system, {.schedule = std::move(*schedule),
+                                                                .datacenter = config.datacenter,
+                                                                .machine = data.storage.machine,
+                                                                .raft_peer = raft.peer,
+                                                                .unix_now_ns = actors::unix_now_ns,
+                                                                .end = host.ends}));
   return {};
 }
 
-void node::parts::start_federator() {
-  if (!gossip->wan())
+void rpc_actors::start_federator() {
+  if (!members.gossip->wan())
     return;
-  const auto file = directory->path() / "datacenters";
+  const auto file = data.directory->path() / "datacenters";
   auto text = storage::read_if_present(file);
   if (text)
     text = actors::decode_text(file.string(), *text);
@@ -194,7 +208,7 @@ void node::parts::start_federator() {
     if (name != config.datacenter)
       before->unseen.push_back(name);
   }
-  datacenters->store(before);
+  view.datacenters->store(before);
   const auto save = [file](const std::set<std::string>& names) {
     const auto saved = actors::exit_if_sync_failed(
         storage::write_durably(file, fmt::format("{}\n", fmt::join(names, "\n"))));
@@ -203,74 +217,77 @@ void node::parts::start_federator() {
                         saved.error().detail);
     return saved.has_value();
   };
-  supervisor.own(actors::wan::spawn_wan_federator(
-      *system,
+  host.own(actors::wan::spawn_wan_federator(
+      *host.system,
       {.datacenter = config.datacenter,
        .node = config.node_name,
-       .lan = gossip->lan(),
-       .wan = gossip->wan(),
+       .lan = members.gossip->lan(),
+       .wan = members.gossip->wan(),
        .tell_links =
            [to = links](const actors::m::KnownServers& known) { caf::anon_send(to, known); },
-       .known = datacenters,
+       .known = view.datacenters,
        .saved = before->unseen,
        .saved_lifetime = config.reconnect_timeout_wan,
        .save = save}));
 }
 
-void node::parts::start_replicators() {
+void server_actors::start_replicators(const actors::router_actor& router) {
   namespace replication = actors::replication;
-  caf::anon_send(peering, caf::actor_cast<caf::actor>(own_routers.front()));
-  const auto between = [this](const std::string& source, const std::string& destination) {
+  if (peering)
+    caf::anon_send(peering, caf::actor_cast<caf::actor>(router));
+  const auto between = [&](const std::string& source, const std::string& destination) {
     return replication::replicator_needs{
         .source = source,
         .destination = destination,
-        .token = [own = tokens] { return own->get(actors::agent_token::replication); },
+        .token = [own = security.tokens] { return own->get(actors::agent_token::replication); },
         .unix_now_ns = actors::unix_now_ns,
         .board = replication_board,
-        .router = own_routers.front(),
+        .router = router,
         .raft_peer = raft.peer,
         .state_machine = raft.state_machine};
   };
   for (const auto& block : config.replicate)
-    supervisor.own(
-        replication::spawn_kv_replicator(*system, between(block.from, block.to), block.prefix));
-  if (is_primary())
+    host.own(replication::spawn_kv_replicator(*host.system, between(block.from, block.to),
+                                              block.prefix));
+  if (data.is_primary())
     return;
   const auto from_primary = between(config.primary_datacenter, config.datacenter);
-  supervisor.own(replication::spawn_entry_replicator(*system, from_primary));
+  host.own(replication::spawn_entry_replicator(*host.system, from_primary));
   if (config.connect_enabled)
-    supervisor.own(replication::spawn_authority_follower(*system, from_primary));
+    host.own(replication::spawn_authority_follower(*host.system, from_primary));
   if (config.acl.enabled)
-    supervisor.own(replication::spawn_acl_replicator(
-        *system, from_primary, {config.acl.token_replication, acl_replication}));
+    host.own(replication::spawn_acl_replicator(*host.system, from_primary,
+                                               {config.acl.token_replication, acl_replication}));
 }
 
-void node::parts::start_leader_duties() {
+void server_actors::start_leader_duties(const actors::router_actor& router,
+                                        const actors::agent_self_actor& self) {
   actors::leader_duties_settings settings_of_it;
-  settings_of_it.self = catalog_node(config, id);
+  settings_of_it.self = catalog_node(config, data.id);
   settings_of_it.connect_enabled = config.connect_enabled;
   settings_of_it.ca_cluster_id = config.connect_cluster_id;
   settings_of_it.ca_settings = config.connect_ca;
   settings_of_it.signs_nodes = config.enrollment.gives_certificates();
-  settings_of_it.is_secondary = !is_primary();
+  settings_of_it.is_secondary = !data.is_primary();
   settings_of_it.access_control = config.acl.enabled;
-  if (is_primary())
+  if (data.is_primary())
     settings_of_it.initial_management = config.acl.initial_management;
-  if (is_primary())
+  if (data.is_primary())
     settings_of_it.bootstrap_entries = config.bootstrap_entries;
   settings_of_it.keeps_saved_health = !config.drill.empty();
-  settings_of_it.is_foreign = [known = nodes](const std::string& node) {
+  settings_of_it.is_foreign = [known = view.nodes](const std::string& node) {
     return known->is_foreign(node);
   };
   settings_of_it.hearing.silence_is_absence = config.reconnect_timeout;
   // Servers that start from a snapshot may meet each other long before its agents find them.
   if (auto& hearing = settings_of_it.hearing; !config.snapshot_digest.empty())
     hearing.silence_max = hearing.silence_after_meeting = hearing.silence_after_restore;
-  duties = supervisor.own(actors::spawn_leader_duties(
-      *system, std::move(settings_of_it),
-      {raft.peer, routers.front(), self, [] { return actors::unix_now_ns() / 1'000'000'000; },
-       gossip->lan(), raft.state_machine,
-       [path = directory->path()] { return load_local_ca(path); }, reloaded_duties, random_uuid}));
+  duties = host.own(actors::spawn_leader_duties(
+      *host.system, std::move(settings_of_it),
+      {raft.peer, router, self, [] { return actors::unix_now_ns() / 1'000'000'000; },
+       members.gossip->lan(), raft.state_machine,
+       [path = data.directory->path()] { return load_local_ca(path); }, reloaded_duties,
+       random_uuid}));
 }
 
 }  // namespace troupe::agent

@@ -66,7 +66,7 @@ result<void> recover_if_moved(const storage::data_directory& directory,
 
 }  // namespace
 
-result<void> node::parts::open_data() {
+result<void> node_data::open_data(const node_security& security) {
   fs::path path = config.data_dir;
   if (config.data_dir.empty()) {
     auto made = development_directory::make(config.dev);
@@ -85,12 +85,13 @@ result<void> node::parts::open_data() {
   if (!kept_id)
     return kept_id.error();
   id = std::move(*kept_id);
-  return config.server ? open_state() : result<void>();
+  return config.server ? open_state(security) : result<void>();
 }
 
-result<void> node::parts::refuse_copy(const storage::server_storage& server) {
+result<void> node_data::refuse_copy(const storage::server_storage& server,
+                                    const node_security& security) {
   actors::link::link_options options;
-  seal_links(options);
+  security.seal_links(options);
   actors::link::dial_plan plan;
   plan.from_address = config.addresses.bind;
   plan.own.set_node_id(id);
@@ -100,10 +101,10 @@ result<void> node::parts::refuse_copy(const storage::server_storage& server) {
   const auto host = std::string(messages::cut_port(plan.own.gossip_address()).host);
   copies = std::make_shared<copy_check>(
       *directory, messages::host_port(host, std::to_string(config.ports.server)), std::move(plan));
-  return copies->at_start(server, [this] { return load_tls(config); });
+  return copies->at_start(server, [this, &security] { return security.load_tls(config); });
 }
 
-result<void> node::parts::open_state() {
+result<void> node_data::open_state(const node_security& security) {
   if (auto empty = refuse_consuls_state(directory->path()); !empty)
     return empty;
   auto opened = open_or_import(*directory, config, id);
@@ -116,7 +117,7 @@ result<void> node::parts::open_state() {
     actors::log::info(
         "storage: rebuilding the state from the snapshot at index {} and the Raft log after it",
         report.restored_from.index.value);
-  if (auto own = temporary ? result<void>() : refuse_copy(*opened); !own)
+  if (auto own = temporary ? result<void>() : refuse_copy(*opened, security); !own)
     return own;
   if (auto recovered = recover_from_peers_file(*directory, *opened, id); !recovered)
     return recovered;
@@ -128,14 +129,14 @@ result<void> node::parts::open_state() {
       .set(static_cast<double>(storage::count_damaged_copies(*directory)));
   storage = {opened->log, opened->machine};
   cluster = opened->identity;
-  leads.set_disposable(config.dev || config.source.disposable_data());
+  view.leads.set_disposable(config.dev || config.source.disposable_data());
   if (!temporary)
     storage::process_disk_reserve().open(directory->path());
   is_new_server = opened->is_new;
   return {};
 }
 
-void node::parts::give_cluster(actors::raft::raft_group_needs& needs) const {
+void node_data::give_cluster(actors::raft::raft_group_needs& needs) const {
   needs.identity = cluster;
   // With an ID from its first message on, no server of another cluster mistakes it for a peer.
   if (is_new_server && config.bootstrap)
@@ -149,8 +150,8 @@ void node::parts::give_cluster(actors::raft::raft_group_needs& needs) const {
 }
 
 // The identity goes last: the former data must never appear under it.
-void node::parts::refetch(const std::string& reason,
-                          std::optional<messages::history_id> successor) const {
+void node_data::refetch(const std::string& reason,
+                        std::optional<messages::history_id> successor) const {
   actors::log::error("raft: {}; restarting to refetch the data from the leader", reason);
   if (const auto requested = storage::request_refetch(*directory, reason); !requested)
     actors::fatal(reason + ", and " + storage::remedy_while_running(requested.error()));

@@ -57,7 +57,7 @@ result<sink_ptr> open_sink(const char* key, const std::string& address, bool wan
 
 }  // namespace
 
-result<void> node::parts::give_telemetry(actors::agent_self_needs& needs) {
+result<void> agent_actors::give_telemetry(actors::agent_self_needs& needs) {
   actors::export_limit_metrics();
   const auto& options = config.telemetry;
   naming->store(
@@ -65,17 +65,18 @@ result<void> node::parts::give_telemetry(actors::agent_self_needs& needs) {
   needs.naming = naming;
   needs.prometheus = options.prometheus_retention_time.count() > 0;
   if (config.server) {
-    needs.state = &storage.machine->state();
-    needs.catalog = readers.front().catalog;
-    needs.state_reader = readers.front().state_reader;
+    needs.state = &data.storage.machine->state();
+    needs.catalog = server.readers.front().catalog;
+    needs.state_reader = server.readers.front().state_reader;
   }
   if (options.enable_host_metrics)
-    needs.host_metrics_of = directory->path();
-  needs.certificate_ends = watch_certificate_expiry({tls.dialling, tls.https, tls.dns, tls.grpc});
+    needs.host_metrics_of = data.directory->path();
+  needs.certificate_ends = watch_certificate_expiry(
+      {security.tls.dialling, security.tls.https, security.tls.dns, security.tls.grpc});
   const auto add = [&](const char* key, const std::string& address, auto to_lines) {
     if (address.empty())
       return result<void>();
-    auto sink = open_sink(key, address, !options.retry_failed_connection, *threads.front());
+    auto sink = open_sink(key, address, !options.retry_failed_connection, *host.threads.front());
     if (!sink)
       return result<void>(sink.error());
     if (!*sink)

@@ -27,8 +27,8 @@ void log_rejected_server(const net::peer_identity& server, const std::string& wh
 }  // namespace
 
 // All or none of it changes.
-messages::result<void> node::parts::load_tls(const agent_config& from) const {
-  auto loaded = load_tls_contexts(config, from.tls, directory->path());
+messages::result<void> node_security::load_tls(const agent_config& from) const {
+  auto loaded = load_tls_contexts(config, from.tls, data.directory->path());
   if (!loaded)
     return loaded.error();
   const bool loses_context =
@@ -55,7 +55,7 @@ messages::result<void> node::parts::load_tls(const agent_config& from) const {
   return {};
 }
 
-void node::parts::seal_links(actors::link::link_options& options) const {
+void node_security::seal_links(actors::link::link_options& options) const {
   const auto& given = config.tls;
   if (config.server && (given.has_certificate() || config.enrollment.wanted))
     options.accepted_stream = net::accept_tls_or_plain(
@@ -70,8 +70,8 @@ void node::parts::seal_links(actors::link::link_options& options) const {
     };
   if (given.checks_server_names)
     options.proves_server = [domain = config.domain, own = config.datacenter,
-                             federation = datacenters](const actors::m::LinkGreeting& greeting,
-                                                       const net::peer_identity& peer) {
+                             federation = view.datacenters](const actors::m::LinkGreeting& greeting,
+                                                            const net::peer_identity& peer) {
       const auto& claimed = greeting.datacenter();
       return names_a_server(peer.names, claimed, domain,
                             claimed == own || federation->load()->find(claimed) != nullptr);

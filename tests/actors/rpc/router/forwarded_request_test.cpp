@@ -204,6 +204,8 @@ TEST_F(router_among_others, does_not_pass_on_what_was_passed_on_to_it) {
   propose.mutable_command()->mutable_kv()->mutable_entry()->set_key("k");
   EXPECT_EQ(ask<m::CommandResult>(propose).error().detail, "b");
   leads_.leader_is("");
+  EXPECT_EQ(ask<m::CommandResult>(propose).error().code, errc::not_leader);
+  leads_.leads(true);
   EXPECT_EQ(ask<m::CommandResult>(propose)->index(), 77u);
   EXPECT_EQ(asked(), 0);
 }
