@@ -10,6 +10,7 @@
 #include <boost/asio/post.hpp>
 
 #include "actors/net/async_stream.hpp"
+#include "actors/rpc/transport/frame_delta.hpp"
 #include "actors/runtime/isolation.hpp"
 #include "messages/limit_reached.hpp"
 
@@ -72,9 +73,10 @@ class frame_channel::parts : public std::enable_shared_from_this<parts> {
       needs_ = {};
   }
 
-  void send(const messages::LinkFrame& frame) {
+  void send(messages::LinkFrame& frame) {
     if (!stream_.is_open())
       return;
+    sent_.encode(frame);
     const auto bytes = frame.ByteSizeLong();
     if (bytes > limits_.frame_bytes_max)
       messages::limit_reached<"link_frame_bytes_max">();
@@ -200,6 +202,7 @@ class frame_channel::parts : public std::enable_shared_from_this<parts> {
 
   // The owner may close this channel meanwhile: what is being called must outlive that.
   void tell() {
+    received_.decode(spare.frame);
     is_telling_ = true;
     needs_.on_frame(spare.frame);
     end_telling();
@@ -227,6 +230,8 @@ class frame_channel::parts : public std::enable_shared_from_this<parts> {
   const frame_limits limits_;
   needs needs_;
   net::async_stream stream_;  // closed: ended
+  frame_delta sent_;
+  frame_delta received_;
   std::string outgoing_;
   std::size_t written_ = 0;  // of these
   bool waits_to_write_ = false;
@@ -251,7 +256,7 @@ void frame_channel::set_handlers(needs what) {
   parts_->set_handlers(std::move(what));
 }
 
-void frame_channel::send(const messages::LinkFrame& frame) {
+void frame_channel::send(messages::LinkFrame& frame) {
   parts_->send(frame);
 }
 

@@ -48,7 +48,9 @@ class frame_channel {
   // Not from within a handler.
   void set_handlers(needs what);
   // Written at once as far as the socket takes it. Does nothing once the channel has ended.
-  void send(const messages::LinkFrame& frame);
+  // It leaves the frame as frame_delta has encoded it.
+  void send(messages::LinkFrame& frame);
+  void send(messages::LinkFrame&& frame) { send(frame); }
   // Whether the socket has not taken all that was sent.
   bool is_backlogged() const;
 

@@ -17,6 +17,7 @@
 #include "actors/net/byte_stream.hpp"
 #include "actors/net/connected_socket.hpp"
 #include "actors/rpc/transport/frame_channel.hpp"
+#include "actors/rpc/transport/frame_delta.hpp"
 #include "actors/rpc/transport/greeting.hpp"
 #include "actors/runtime/list_delta.hpp"
 #include "actors/runtime/received_list.hpp"
@@ -74,6 +75,7 @@ std::string_view take_rpc_greeting(std::string_view bytes) {
 // The format without any buffering, to compare the channel with.
 decoded_frames reference_frames(std::string_view bytes, std::size_t frame_bytes_max) {
   decoded_frames out{{}, "EOF"};
+  link::frame_delta delta;
   while (bytes.size() >= link::frame_header_bytes) {
     std::size_t length = 0;
     for (const char byte : bytes.substr(0, link::frame_header_bytes))
@@ -86,6 +88,7 @@ decoded_frames reference_frames(std::string_view bytes, std::size_t frame_bytes_
     messages::LinkFrame frame;
     if (!frame.ParseFromArray(bytes.data(), static_cast<int>(length)))
       return {out.frames, "malformed RPC frame"};
+    delta.decode(frame);
     out.frames.push_back(frame.SerializeAsString());
     bytes.remove_prefix(length);
   }
@@ -117,7 +120,7 @@ void check_frame_channel(std::string_view bytes, link::frame_limits limits, std:
            [&](const messages::LinkFrame& frame) {
              ensure(received.end.empty());
              received.frames.push_back(frame.SerializeAsString());
-             channel.send(frame);
+             channel.send(messages::LinkFrame(frame));
            },
        .on_end =
            [&](const std::string& why) { ensure(std::exchange(received.end, why).empty()); }});

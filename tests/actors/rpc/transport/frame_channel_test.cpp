@@ -129,7 +129,7 @@ TEST_F(frame_channel_test, may_be_closed_by_what_it_tells) {
 }
 
 TEST_F(frame_channel_test, sends_at_once_what_the_socket_takes_and_the_rest_when_it_may) {
-  const auto one = frame_with(1, 50'000);
+  auto one = frame_with(1, 50'000);
   std::string wanted;
   for (int i = 0; i < 15; ++i) {
     channel->send(one);
@@ -147,7 +147,7 @@ TEST_F(frame_channel_test, sends_at_once_what_the_socket_takes_and_the_rest_when
 }
 
 TEST_F(frame_channel_test, ends_when_the_other_side_does_not_read) {
-  const auto one = frame_with(1, 90'000);
+  auto one = frame_with(1, 90'000);
   for (int i = 0; i < 1000 && ended.empty(); ++i) {
     channel->send(one);
     turn();
