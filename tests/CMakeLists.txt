@@ -52,8 +52,8 @@ add_dependencies(gateway_test envoy_subset)
 troupe_test(agent FOLDERS deploy LINK troupe_agent)
 troupe_test(gossip_scale FOLDERS bench/gossip_scale simulation/gossip LINK troupe_gossip_live_parts)
 
-foreach(folder faults fuzz gossip simulation)
+foreach(folder faults fuzz gossip simulation simulation/requests)
   add_subdirectory(${folder})
 endforeach()
 add_dependencies(test_programs bench_fleet bench_overload check_history gossip_node gossip_scale odd_peer
-  faulty_calls shifted_clock simulate slow_disk)
+  faulty_calls shifted_clock simulate simulate_requests slow_disk)

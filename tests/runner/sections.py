@@ -30,12 +30,14 @@ RELEASE = [
 # These run once more, in datacenters that `troupe secure` has made.
 SECURED = "client_agent joining operator health_checks sessions"
 # These wait for the target test_programs; the other process tests need only the agent.
-USE_PROGRAMS = "crashes disk_errors every_message exceptions fleet key_metrics overload slow_restore watchdog"
+USE_PROGRAMS = "crashes disk_errors every_message exceptions fleet key_metrics overload request_simulation slow_restore watchdog"
 QUICK = "start blocking sessions client_agent health_checks config_entries write_permissions acl_commands dns_queries joining"
 SLOW_UNIT_TESTS = r"clusters_under_faults|simulation_gossip_test|gossip_member_(pool|serf)_test"
 SEEDED = "read_properties envoy_properties data_integrity every_input every_message"
 LONG_RUNS = {"PROPERTY_STEPS": "800", "INPUT_SECONDS": "300", "DAY_SECONDS": "300", "CHAOS_RUNS": "30", "CHAOS_SECONDS": "120"}
 SIMULATED_CLUSTERS = 5000
+SIMULATED_REQUEST_RUNS = 2000
+SIMULATE_REQUESTS = BUILD / "tests/simulation/requests/simulate_requests"
 
 PROGRAMS = (*AGENT_AND_PYTHON, "build test_programs")
 LINTERS = "install lint packages"
@@ -113,6 +115,10 @@ def simulation_jobs(seed):
     for first, end in itertools.pairwise(bounds):
         simulate = [BUILD / "tests/simulation/simulate", "raft", f"--seeds={first}..{end - 1}"]
         yield Job(section="seeds", detail=f"raft from {first}", arguments=simulate, needs=("build test_programs",))
+    share = SIMULATED_REQUEST_RUNS // CORES
+    for first in (seed * SIMULATED_REQUEST_RUNS + core * share for core in range(CORES)):
+        simulate = [SIMULATE_REQUESTS, str(first), str(share)]
+        yield Job(section="seeds", detail=f"requests from {first}", arguments=simulate, needs=("build test_programs",))
 
 
 def seeded_jobs(seed):

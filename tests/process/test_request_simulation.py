@@ -1,0 +1,27 @@
+"""The request path in virtual time: see simulation/requests/README.md."""
+
+import subprocess
+
+import pytest
+
+from runner.paths import BUILD
+
+pytestmark = pytest.mark.safety
+
+# Each has all patterns of cut links among the servers; the first client's links differ between them.
+BLOCKS = [64 * number for number in (1, 3, 6, 8)]
+
+
+def simulate(first, count):
+    done = subprocess.run([BUILD / "tests/simulation/requests/simulate_requests", str(first), str(count)], capture_output=True, text=True)
+    assert (done.returncode, done.stdout.count(" passed: ")) == (0, count), done.stdout + done.stderr
+    return done.stdout
+
+
+@pytest.mark.parametrize("first", [block + part for block in BLOCKS for part in range(0, 64, 16)])
+def test_requests_keep_their_invariants_under_faults(first):
+    simulate(first, 16)
+
+
+def test_a_seed_repeats_its_run():
+    assert simulate(2, 3).splitlines()[1:] == simulate(3, 2).splitlines()

@@ -1,0 +1,218 @@
+#include "tests/simulation/requests/agent.hpp"
+
+#include <utility>
+
+#include <caf/send.hpp>
+#include <fmt/core.h>
+
+#include "actors/acl/state_access.hpp"
+#include "actors/blocking_query/reader_actor.hpp"
+#include "actors/catalog/catalog_actor.hpp"
+#include "actors/kv_shard/kv_shard_actor.hpp"
+#include "actors/rpc/transport/peer_links_actor.hpp"
+#include "actors/runtime/outside.hpp"
+#include "actors/session/session_keeper_actor.hpp"
+#include "messages/command.pb.h"
+#include "messages/version.hpp"
+#include "storage/data_dir/server_storage.hpp"
+
+namespace troupe::simulation {
+
+using namespace std::chrono_literals;
+
+namespace {
+
+template <class T>
+T checked(const universe& world, messages::result<T> outcome) {
+  if (!outcome)
+    world.fail("a server did not start: " + outcome.error().detail);
+  return *std::move(outcome);
+}
+
+std::vector<std::string> servers_of_dc1() {
+  return {name_of(0), name_of(1), name_of(2)};
+}
+
+}  // namespace
+
+std::string name_of(host at) {
+  return at == remote ? "remote" : fmt::format("{}-{}", at < servers ? "server" : "client", at);
+}
+
+std::string random_id() {
+  return fmt::format("00000000-0000-4000-8000-{:012x}", actors::random_seed() >> 16U);
+}
+
+agent::agent(universe& world, network& net, host at, std::filesystem::path data)
+    : running(world), world_(world), at_(at), data_(std::move(data)) {
+  seen.reset(datacenter(), is_server() ? &leads : nullptr);
+  if (is_server())
+    start_raft();
+  start_routers();
+  start_links(net);
+  others_.push_back(running.actors().spawn([] { return caf::behavior([](caf::unit_t) {}); }));
+  caller_ = caf::actor_cast<caf::event_based_actor*>(others_.back());
+  running.run();
+}
+
+void agent::cancel(std::size_t router, std::uint64_t ticket) {
+  messages::CancelQuery cancel;
+  cancel.set_ticket(ticket);
+  caf::anon_send(routers_[router % routers_.size()], std::move(cancel));
+  running.run();
+}
+
+void agent::commit_cluster_id() {
+  messages::Propose write;
+  write.mutable_command()->mutable_cluster_id()->set_id(leads.cluster_id());
+  caf::anon_send(raft_.peer, std::move(write));
+  running.run();
+}
+
+void agent::start_raft() {
+  directory_.emplace(checked(world_, storage::data_directory::open(data_)));
+  const auto opened =
+      checked(world_, storage::open_server_storage(*directory_, {.map_bytes = 1U << 26U}));
+  storage_ = {opened.log, opened.machine};
+  const auto access = std::make_shared<actors::tokens::state_access>(
+      &storage_.machine->state(),
+      actors::tokens::local_rules{datacenter(), name_of(at_), false, false,
+                                  std::make_shared<actors::agent_tokens>(), actors::unix_now_ns,
+                                  nullptr},
+      actors::tokens::server_acl_options{
+          .is_state_complete = [this] { return leads.is_complete(); }, .server = &leads});
+  access_ = access;
+  actors::raft::raft_group_needs needs;
+  needs.threads = &running;
+  needs.storage = storage_;
+  needs.options.self = {name_of(at_)};
+  for (const auto& id : at_ == remote ? std::vector{name_of(remote)} : servers_of_dc1())
+    needs.options.configuration.add_servers()->set_id(id);
+  needs.options.configuration.set_feature_level(messages::log_vocabulary);
+  // As with the default raft_multiplier.
+  needs.options.heartbeat_interval = 50ms;
+  needs.options.election_timeout_min = 500ms;
+  needs.options.election_timeout_max = 1s;
+  needs.random_seed = actors::random_seed();
+  needs.shared = &leads;
+  needs.watchers = &watchers_;
+  needs.catalog_followers = &catalog_followers_;
+  needs.access_changed = [access] { access->changed(); };
+  needs.send_to_server = actors::link::raft_sender(links_);
+  needs.find_server = [this](const std::string& id) {
+    const auto found = links_->find({id});
+    return found ? std::optional(found->raft_peer) : std::nullopt;
+  };
+  needs.identity = opened.identity;
+  if (opened.is_new)
+    needs.identity.id = at_ == remote ? 2 : 1;
+  needs.save_identity = [this](const storage::cluster_identity& identity) {
+    if (!storage::write_cluster_identity(directory_->cluster_identity(), identity))
+      world_.fail("the cluster ID was not saved");
+  };
+  needs.refetch = [this](const std::string& why) { world_.fail("a server refetches: " + why); };
+  raft_ = checked(world_, actors::raft::spawn_raft_group(running.actors(), std::move(needs)));
+}
+
+void agent::start_routers() {
+  actors::session_keeper_actor sessions;
+  if (is_server())
+    sessions = actors::session::spawn_session_keeper(running.actors(),
+                                                     {.state = &storage_.machine->state(),
+                                                      .raft_peer = raft_.peer,
+                                                      .state_machine = raft_.state_machine,
+                                                      .new_id = random_id,
+                                                      .ttl_min = 1s,
+                                                      .threads = &running});
+  for (std::size_t i = 0; i < process::io_threads; ++i) {
+    actors::router::router_needs needs;
+    needs.datacenter = datacenter();
+    needs.seen = &seen;
+    needs.random_seed = actors::random_seed();
+    needs.new_id = random_id;
+    needs.unix_now_ns = actors::unix_now_ns;
+    needs.others.find = [this](const std::string& id) {
+      const auto found = links_->find({id});
+      return found ? std::optional(found->router) : std::nullopt;
+    };
+    needs.others.ids = [this] {
+      auto all = at_ == remote ? std::vector<std::string>() : servers_of_dc1();
+      std::erase(all, name_of(at_));
+      return all;
+    };
+    if (at_ == remote)
+      needs.others.of = [](const std::string&) { return std::optional(servers_of_dc1()); };
+    if (is_server()) {
+      needs.handlers->add<actors::answerer::session_keeper>(sessions);
+      needs.searches_for_relays = i == 0;
+      start_readers(running.thread(i), needs);
+      continue;
+    }
+    // The second is for the agent's own requests, and has the same seed.
+    for (int each = 0; each < 2; ++each)
+      routers_.push_back(actors::router::spawn_router(running.actors(), running.thread(i), needs));
+  }
+}
+
+void agent::start_readers(actors::io_thread& home, actors::router::router_needs& needs) {
+  const auto router = std::make_shared<actors::latest<caf::weak_actor_ptr>>();
+  const actors::reads::reader_needs reading{.state = &storage_.machine->state(),
+                                            .leads = &leads,
+                                            .raft_peer = raft_.peer,
+                                            .state_machine = raft_.state_machine,
+                                            .jitter_seed = actors::random_seed(),
+                                            .watchers = &watchers_,
+                                            .catalog_followers = &catalog_followers_,
+                                            .access = access_,
+                                            .router = router};
+  needs.kv_shard = actors::reads::spawn_kv_shard(running.actors(), home, reading);
+  needs.catalog = actors::reads::spawn_catalog(running.actors(), home, reading);
+  needs.state_reader = actors::reads::spawn_state_reader(running.actors(), home, reading);
+  needs.raft_peer = raft_.peer;
+  needs.leads = &leads;
+  needs.access = access_;
+  routers_.push_back(actors::router::spawn_router(running.actors(), home, needs));
+  router->store(std::make_shared<const caf::weak_actor_ptr>(
+      caf::actor_cast<caf::weak_actor_ptr>(routers_.back())));
+}
+
+void agent::start_links(network& net) {
+  actors::link::peer_links_needs needs;
+  needs.own.set_node_id(name_of(at_));
+  needs.own.set_node(name_of(at_));
+  needs.own.set_datacenter(datacenter());
+  needs.own.set_server(is_server());
+  needs.directory = links_;
+  for (std::size_t i = 0; is_server() && i <= process::io_threads; ++i)
+    needs.routers.push_back({&running.thread(i), routers_[std::min(i, routers_.size() - 1)]});
+  needs.reserves_last_router = true;
+  needs.raft_peer = raft_.peer;
+  needs.random_seed = actors::random_seed();
+  needs.options.seen = &seen;
+  needs.options.server = is_server() ? &leads : nullptr;
+  needs.connect = [&net, at = at_](auto& system, auto& home, actors::link::peer_link_needs link) {
+    link.dial = [&net, at](auto& /*io*/, const auto& plan, auto done) {
+      net.dial(at, plan, std::move(done));
+    };
+    return actors::link::spawn_peer_link(system, home, std::move(link));
+  };
+  const auto links = running.actors().spawn<actors::link::peer_links>(
+      std::ref(running.control_thread()), std::move(needs));
+  others_.push_back(caf::actor_cast<caf::actor>(links));
+  auto& acceptor =
+      *static_cast<actors::link::peer_links*>(caf::actor_cast<caf::abstract_actor*>(links));
+  checked(world_, acceptor.open());
+  net.attach(at_, running, acceptor);
+  messages::KnownServers known;
+  for (host each = 0; each < servers; ++each) {
+    auto& server = *known.add_servers();
+    server.set_id(name_of(each));
+    server.set_node(name_of(each));
+    server.set_datacenter("dc1");
+    server.set_address(name_of(each));
+    server.set_port(static_cast<std::uint32_t>(first_port + each));
+  }
+  caf::anon_send(links, std::move(known));
+}
+
+}  // namespace troupe::simulation
