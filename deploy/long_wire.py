@@ -3,6 +3,7 @@
 
 A and B are paths of namespaces, as /run/netns/name. Each gets a device `far`; whoever starts this gives it an address and
 routes, and may take it down and up again. Says `ready` once both are there, and ends with its standard input.
+A line there sets another length in milliseconds. Packets keep their order.
 """
 
 import argparse
@@ -40,7 +41,10 @@ def carry(ends: list[int], seconds: float, loss: float) -> None:
         left = max(under_way[0][0] - time.monotonic(), 0) if under_way else None
         for end in select.select([*ends, asked], [], [], left)[0]:
             if end == asked:
-                return
+                if not (line := os.read(asked, 64)):
+                    return
+                seconds = float(line.split()[-1]) / 1000
+                continue
             packet = os.read(end, PACKET_BYTES_MAX)
             if random.random() >= loss:
                 under_way.append((time.monotonic() + seconds, ends[1 - ends.index(end)], packet))

@@ -347,6 +347,9 @@ class line:
             here.switch.network.run("ip", "link", "set", "far", "up")
             here.switch.network.run("ip", "route", "replace", f"{there.net}.0/24", "dev", "far")
 
+    def set_length(self, milliseconds):
+        print(milliseconds, file=self.process.stdin, flush=True)
+
     def cut(self):
         """Silently: nobody is told that there is no way."""
         for here, _ in self.ends:

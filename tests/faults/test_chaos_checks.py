@@ -133,7 +133,7 @@ def test_three_minutes_have_every_kind_of_fault_and_no_conflict():
     assert all(callable(getattr(injection, kind)) for kind in KINDS)
     for seed in range(30):
         schedule = episodes(seed, 180)
-        assert {fault.kind for episode in schedule for fault in episode} - {*OPERATIONS} == {*KINDS, "rolling_restart"}
+        assert {fault.kind for episode in schedule for fault in episode} - {*OPERATIONS} == {*KINDS, "rolling_restart", "partial_partition"}
         assert not any(one.processes() & other.processes() for episode in schedule for one, other in itertools.combinations(episode, 2))
 
 

@@ -1,9 +1,11 @@
 """Long and lossy lines, stalls, and hosts with several addresses."""
 
+import collections
 import concurrent.futures
 import contextlib
 import json
 import subprocess
+import time
 
 import pytest
 
@@ -153,12 +155,35 @@ def test_requests_to_a_stalled_datacenter_wait_but_a_failover_does_not(start_dat
         call(local, "PUT", f"agent/join/{remote.address}:8302?wan=1")
         call(local, "PUT", "kv/key?dc=dc2", 1)
         remote.pause()
-        wait_for(lambda: local.get("/v1/kv/key?dc=dc2&stale").status == 500, what="the link's timeout")
-        waiting = [pool.submit(local.put, "/v1/kv/new?dc=dc2&cas=0", 1, 30), pool.submit(local.get, "/v1/kv/key?dc=dc2&raw", 30)]
+        assert local.get("/v1/query/q/execute", 20).json()["Failovers"] == 1  # after the link's timeout
+        waiting = [pool.submit(local.put, "/v1/kv/new?dc=dc2&cas=0", 1, 30)]
+        waiting += [pool.submit(local.get, f"/v1/kv/key?dc=dc2&raw{mode}", 30) for mode in ("", "&stale")]
         assert local.get("/v1/query/q/execute").json()["Failovers"] == 1
         assert not concurrent.futures.wait(waiting, timeout=2).done
         remote.go_on()
-        assert [each.result().text for each in waiting] == ["true", "1"]
+        assert [each.result().text for each in waiting] == ["true", "1", "1"]
+
+
+def test_delay_spikes_between_datacenters_fail_no_write(start_datacenter):
+    common = {"servers": 1, "clients": 0, "is_sealed": False, "acl": {"enabled": False}}
+    here, there = start_datacenter(net="10.77.1", **common), start_datacenter(datacenter="dc2", net="10.77.2", **common)
+    (local,), (remote,) = here.nodes, there.nodes
+    writes = []
+
+    def write_for(seconds):
+        for _ in range(int(seconds / 0.05)):
+            writes.append(pool.submit(local.put, f"/v1/kv/spike/{len(writes)}?dc=dc2&cas=0", 1, 30))
+            time.sleep(0.05)  # the rate of the load, and the length of the fault
+
+    with contextlib.closing(line(here, there, milliseconds=10)) as wan, concurrent.futures.ThreadPoolExecutor(200) as pool:
+        call(local, "PUT", f"agent/join/{remote.address}:8302?wan=1")
+        call(local, "PUT", "kv/key?dc=dc2", 1)
+        for _ in range(3):
+            wan.set_length(2000)
+            write_for(0.5)
+            wan.set_length(10)
+            write_for(2.5)
+        assert collections.Counter(each.result().text for each in writes) == {"true": len(writes)}
 
 
 def test_every_kind_of_request_waits_for_rpc_hold_timeout(start_datacenter):

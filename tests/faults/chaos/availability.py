@@ -34,6 +34,7 @@ def observing(run, faulty, fault):
     clients = [node for node in datacenter.nodes if not node.is_server]
     wait_for_redundancy(datacenter.servers)
     is_planned = fault.kind == "rolling_restart"
+    is_partial = fault.kind == "partial_partition"
     # A write that is already at a hung server waits for it, so clients give up and send new requests.
     timeout, period = (15, 0.02) if is_planned else (3, 0.3)
     workers, renewals = [], {}
@@ -48,10 +49,10 @@ def observing(run, faulty, fault):
         workers.append(Worker(functools.partial(probe, api, node, *request), every))
 
     with contextlib.ExitStack() as connections:
-        for node in clients if is_planned else [node for node in datacenter.nodes if node is not faulty]:
+        for node in clients if is_planned else [node for node in datacenter.nodes if node is not faulty or is_partial]:
             repeat(node, "request", "write", "PUT", "/v1/kv/available", succeeded)
             repeat(node, "request", "read", "GET", "/v1/kv/items/0", succeeded)
-            if node.is_server:
+            if node.is_server and not is_partial:
                 repeat(node, "tolerance", "", "GET", HEALTH, tolerance_in)
         for node in clients:
             renewals[node] = "/v1/session/renew/" + retry([node], "PUT", "/v1/session/create", {"TTL": SESSION_TTL}).json()["ID"]

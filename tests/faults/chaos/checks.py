@@ -131,7 +131,7 @@ def during(history, span_kind, kind, after=0):
 
 
 def requests_recover(history):
-    verdict = Verdict(4, f"with one faulty server, requests at the others succeed within {FAILOVER_SECONDS} s")
+    verdict = Verdict(4, f"with one fault, requests at agents that reach a quorum succeed within {FAILOVER_SECONDS} s")
     for fault, requests in during(history, "single fault", "request", FAILOVER_SECONDS):
         verdict.judged[str(fault)] = len(requests)
         verdict.report("requests still fail", [event for event in requests if not event.value], fault)
@@ -142,7 +142,7 @@ def tolerance_is_true(history):
     """It is 1 before each single fault, which requests_recover() puts to the test."""
     verdict = Verdict(4, "the reported failure tolerance is true")
     for fault, reports in during(history, "single fault", "tolerance", FAILOVER_SECONDS):
-        if fault.value == "fill_disk":  # that server still replicates and votes, from its reserve
+        if fault.value in ("fill_disk", "partial_partition"):  # that server may still replicate and vote
             continue
         known = [event for event in reports if event.value is not None and event.end < fault.end]
         verdict.judged[str(fault)] = len(known)

@@ -115,6 +115,14 @@ def partition(run, node, fault):
         sustain(run, node, fault)
 
 
+def partial_partition(run, node, fault):
+    neighbor = next(server for server in run.topology.servers_beside(node) if server is not node)
+    clients = [other for other in run.topology.datacenters[node.datacenter].nodes if not other.is_server]
+    ends = {"from one server": ([node], [neighbor]), "from the clients": ([node], clients)}
+    with cut(run, *ends.get(fault.variant, ([node, neighbor], clients))):
+        sustain(run, node, fault)
+
+
 def one_way_partition(run, node, fault):
     """Sidecars still reach each other."""
     with cut(run, [node], run.topology.nodes if node.is_server else run.topology.servers, fault.variant):

@@ -1,4 +1,4 @@
-"""Which agents can reach a leader with a quorum. The leaders and the injected faults decide that, never the agent that is judged."""
+"""Which agents reach a working quorum. The leaders and the injected faults decide that, never the agent that is judged."""
 
 import contextlib
 import functools
@@ -40,12 +40,18 @@ class Reachability:
         server, when = self.confirmed.get(name, (None, 0))
         return server if self.history.now() - when < 2 * SAMPLE_SECONDS and server not in self.stalled else None
 
+    def reaches_quorum(self, node, leader):
+        """It is, or reaches, a server that replicates from that leader."""
+        members = [server for server in self.topology.servers_beside(leader) if server not in self.stalled]
+        obstacles = list(self.obstacles)
+        return any(not any(cut <= {node, member} or cut <= {member, leader} for cut in obstacles) for member in members)
+
     def sample(self):
         """Revocations travel from the primary's leader through the leader of the agent's datacenter."""
         for node in self.topology.nodes:
             local, primary = self.leader(node.datacenter), self.leader("dc1")
-            is_cut = any(obstacle <= link for obstacle in list(self.obstacles) for link in ({node, local}, {local, primary}))
-            leaders = (local.label, primary.label) if local and primary and not is_cut else None
+            reaches = local and primary and self.reaches_quorum(node, local) and self.reaches_quorum(local, primary)
+            leaders = (local.label, primary.label) if reaches else None
             self.history.record("reach", self.history.now(), node.label, value=leaders)
 
     def workers(self):

@@ -64,6 +64,8 @@ SINGLE_FAULTS = [
     ("fill_disk", None),
     ("damage", "log"),
 ]
+# After the first such episode, one of the two faults is of these. Every agent still reaches a quorum.
+PARTIAL_PARTITIONS = ["from one server", "from the clients", "from the clients, with a second server"]
 
 
 class Fault(NamedTuple):
@@ -112,7 +114,9 @@ def draw(kind, generator, datacenter=None):
     return Fault(kind, datacenter, generator.choice(targets), generator.choice(KINDS[kind]), round(delay, 1), round(seconds, 1))
 
 
-def draw_single_faults(choices, generator):
+def draw_single_faults(is_first, generator):
+    later = [generator.choice(SINGLE_FAULTS[2:]), ("partial_partition", generator.choice(PARTIAL_PARTITIONS))]
+    choices = SINGLE_FAULTS[:2] if is_first else later
     return [
         Fault(kind, datacenter, generator.choice(SERVERS[:2]), variant, round(generator.uniform(0, 1), 2), 11, is_single=True)
         for datacenter, (kind, variant) in zip(CLIENTS, generator.sample(choices, len(CLIENTS)), strict=True)
@@ -144,7 +148,7 @@ def episodes(seed, seconds):
     generator, deck, result = random.Random(seed), [], []
     for number in range(max(1, seconds // EPISODE_SECONDS)):
         if number % 4 == 0:
-            result.append(draw_single_faults(SINGLE_FAULTS[2:] if number else SINGLE_FAULTS[:2], generator))
+            result.append(draw_single_faults(number == 0, generator))
             continue
         if len(deck) < 2 * FAULTS_PER_EPISODE:
             deck += generator.sample(DECK, len(DECK))
