@@ -121,6 +121,7 @@ def test_each_crash_is_logged_once_and_five_are_kept_for_debug(agents, tmp_path)
         wait_for(lambda each=each: re.search(f"an earlier process crashed.*{each.name}", server.log_text()), what="the log line")
     assert server.log_text().count("an earlier process crashed") == len(signals)
     assert len(list(server.data_dir.glob("crashes/*"))) == 5
+    assert len({each.name.split("-")[0] for each in server.data_dir.glob("crashes/*")}) == 5, "no PID decides the order"
 
     wait_for(lambda: ask(server, "GET", "/v1/acl/tokens", ROOT).status == 200, what="ACLs")
     rules = 'agent "n1" { policy = "read" }\n'

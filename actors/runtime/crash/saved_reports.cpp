@@ -48,7 +48,10 @@ void save_in(const fixed_text<PATH_MAX>& directory, std::string_view text) {
   if (directory.view().empty())
     return;
   fixed_text<PATH_MAX> path;
-  path.add("{}/{}-{}.new", directory.view(), std::time(nullptr), ::getpid());
+  // The names order the reports. Within a second, PIDs would not: they wrap around.
+  timespec now{};
+  ::clock_gettime(CLOCK_REALTIME, &now);
+  path.add("{}/{}.{:09}-{}.new", directory.view(), now.tv_sec, now.tv_nsec, ::getpid());
   ::mkdir(directory.c_str(), S_IRWXU);
   const storage::owned_descriptor file(
       ::open(path.c_str(), O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, S_IRUSR | S_IWUSR));
