@@ -109,15 +109,20 @@ def ci_jobs(slots, tidy_all):
     ]
 
 
-def simulation_jobs(seed):
+def seed_ranges(seed, count):
     """One for each core, since a simulation has one thread."""
-    bounds = [seed * SIMULATED_CLUSTERS + SIMULATED_CLUSTERS * core // CORES for core in range(CORES + 1)]
-    for first, end in itertools.pairwise(bounds):
+    return itertools.pairwise(seed * count + count * core // CORES for core in range(CORES + 1))
+
+
+def simulation_jobs(seed):
+    for first, end in seed_ranges(seed, SIMULATED_CLUSTERS):
         simulate = [BUILD / "tests/simulation/simulate", "raft", f"--seeds={first}..{end - 1}"]
         yield Job(section="seeds", detail=f"raft from {first}", arguments=simulate, needs=("build test_programs",))
-    share = SIMULATED_REQUEST_RUNS // CORES
-    for first in (seed * SIMULATED_REQUEST_RUNS + core * share for core in range(CORES)):
-        simulate = [SIMULATE_REQUESTS, str(first), str(share)]
+
+
+def request_simulation_jobs(seed):
+    for first, end in seed_ranges(seed, SIMULATED_REQUEST_RUNS):
+        simulate = [SIMULATE_REQUESTS, str(first), str(end - first)]
         yield Job(section="seeds", detail=f"requests from {first}", arguments=simulate, needs=("build test_programs",))
 
 
@@ -128,6 +133,7 @@ def seeded_jobs(seed):
     with_last_release = {"needs": (*PROGRAMS, f"build {list(RELEASES)[-1]}")}
     return [
         *simulation_jobs(seed),
+        *request_simulation_jobs(seed),
         Pytest(**long, detail="process", arguments=process_files(SEEDED), workers=CORES),
         Pytest(**long, detail="day", arguments=[TESTS / "faults/test_day.py"], as_root=True),
         Pytest(**long | with_last_release, detail="chaos", arguments=[TESTS / "faults/test_chaos.py"], as_root=True, workers=CORES),

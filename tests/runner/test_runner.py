@@ -297,3 +297,5 @@ def test_the_simulation_jobs_run_each_seed_once(monkeypatch, cores):
     ranges = [job.arguments[-1].removeprefix("--seeds=").split("..") for job in sections.simulation_jobs(2)]
     assert len(ranges) == cores
     assert [seed for first, last in ranges for seed in range(int(first), int(last) + 1)] == list(range(10000, 15000))
+    runs = [map(int, job.arguments[-2:]) for job in sections.request_simulation_jobs(2)]
+    assert [seed for first, count in runs for seed in range(first, first + count)] == list(range(4000, 6000))
