@@ -82,7 +82,7 @@ void cluster::set_disk_time(host server, duration time) {
   changed(fmt::format("a write of {} takes {} ms", name_of(server), time / 1ms));
   is_stalled_[server] = time > 1s;
   if (!is_stalled_[server])  // a handover and its election wait for several writes
-    delays_end_ = std::max(delays_end_, world_.now() + 8 * time);
+    handover_end_ = std::max(handover_end_, world_.now() + 8 * time);
   agents_[server]->running.set_disk_time(time);
 }
 
