@@ -149,6 +149,7 @@ def test_our_agent_says_goodbye_and_finds_back_from_its_snapshot(pool, servers):
 
     assert ours.run("leave") == (0, "Graceful leave complete\n")
     wait_for(lambda: client.sees(n1="left"), 20, what="serf to hear the goodbye")
+    assert ours.agent.process.wait(20) == 0
 
 
 def test_a_member_of_another_datacenter_does_not_get_in(pool, servers):
@@ -185,6 +186,7 @@ def test_the_keyring_is_rotated_from_the_command_line(pool, servers):
     assert KEY not in ours.agent.log_text() and OTHER_KEY not in ours.agent.log_text()
 
     # The file counts from now on, not the key of the configuration.
+    wait_for(lambda: "alive: client" in keyring.with_suffix(".snapshot").read_text(), what="the snapshot to name the client")
     ours.agent.kill()
     ours.agent.start()
     wait_for(lambda: ours.statuses().get("client") == 1, 30, what="the client to be found back")

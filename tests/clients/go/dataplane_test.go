@@ -358,6 +358,7 @@ func TestWatchServersFollowsTheVoters(t *testing.T) {
 	expectServers(2)
 	must(t, second.http.Agent().Leave())
 	expectServers(1)
+	second.process.wait(t, 0)
 
 	_, err = pbacl.NewACLServiceClient(first).Login(as(t, ""), &pbacl.LoginRequest{})
 	expectCode(t, err, codes.FailedPrecondition)

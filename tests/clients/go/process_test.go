@@ -27,7 +27,7 @@ func startProcess(t *testing.T, words ...string) *process {
 	p.command.Stdout, p.command.Stderr = &p.log, &p.log
 	must(t, p.command.Start())
 	go func() {
-		_ = p.command.Wait() // stop judges the status
+		_ = p.command.Wait() // wait judges the status
 		close(p.exited)
 	}()
 	t.Cleanup(func() { p.stop(t, syscall.SIGTERM) })
@@ -39,14 +39,20 @@ func (p *process) stop(t *testing.T, signal syscall.Signal) {
 	if p.isStopped {
 		return
 	}
-	p.isStopped = true
 	if p.command.Process.Signal(signal) != nil {
 		t.Error("the agent has exited, which the test did not request")
 	}
+	p.wait(t, signal)
+}
+
+// wait judges an exit that the test has requested: by this signal, or with 0 through the API.
+func (p *process) wait(t *testing.T, signal syscall.Signal) {
+	t.Helper()
+	p.isStopped = true
 	select {
 	case <-p.exited:
 	case <-time.After(40 * time.Second):
-		t.Error("the agent did not exit within 40 s of the signal to stop")
+		t.Error("the agent did not exit within 40 s of the request to stop")
 		_ = p.command.Process.Kill() // it fails only if the agent is gone
 		<-p.exited
 	}
