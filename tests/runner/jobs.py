@@ -28,6 +28,7 @@ class Result:
     passed_tests: int = 0
     failed_tests: int = 0
     skips: list = dataclasses.field(default_factory=list)  # (test, reason)
+    causes: dict = dataclasses.field(default_factory=dict)  # a line for each failed test
     blocked_by: str = ""  # the failed job that kept this one from running
     retry: "Job | None" = None  # decides instead of this result
     flaky: list = dataclasses.field(default_factory=list)  # tests that passed only on a retry
@@ -101,6 +102,7 @@ class Pytest(Job):
         found = json.loads((scratch / "results.json").read_text())
         result.passed_tests, result.failed_tests, result.skips = found["passed"], len(found["failed"]), found["skips"]
         result.test_cpu = found.get("cpu", {})
+        result.causes = found.get("causes", {})
         if self.is_retry:
             result.passed = result.passed and not result.skips
             result.flaky = self.arguments if result.passed else []

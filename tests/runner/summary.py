@@ -84,6 +84,10 @@ class Summary:
         if flaky := [test for result in results for test in result.flaky]:
             say("\n".join(["passed only on a retry:", *flaky]))
         failures = [(job, result) for _, job, result in self.rows if not result.passed and not result.retry]
+        # A CI system may keep only the end of the log.
+        for job, result in failures:
+            for test, cause in result.causes.items():
+                say(f"{job.name}: {test}: {cause}")
         causes = [job.name for job, result in failures if not result.blocked_by]
         if refused:
             causes.append(f"skips that tests/{ALLOWED_SKIPS.relative_to(TESTS)} does not list")

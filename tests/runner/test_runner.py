@@ -53,6 +53,12 @@ def test_a_safety_failure_is_never_retried(suite, run, listed, tmp_path, marker,
     assert (status, runs(tmp_path, "b"), lines[-1]) == (1, 1, "0 passed, 2 failed, 0 skipped")
 
 
+@pytest.mark.parametrize("workers", [0, 2])
+def test_the_last_lines_name_a_failed_test_and_its_cause(suite, run, workers):
+    _, lines = run(suite(FAILS_ONCE.format(marker="", name="c"), workers=workers))
+    assert lines[-3].endswith("test_it.py::test_c: assert not True")
+
+
 @pytest.mark.parametrize("names", ["c", "abcd"])
 def test_an_unlisted_failure_is_not_retried(suite, run, listed, tmp_path, names):
     status, _ = run(suite("".join(FAILS_ONCE.format(marker="", name=name) for name in names)))

@@ -86,13 +86,15 @@ class Results:
     def __init__(self, file, root):
         self.file, self.root = file, root
         self.failed, self.never_retry, self.skips, self.passed = set(), set(), {}, set()
-        self.cpu = collections.Counter()
+        self.cpu, self.causes = collections.Counter(), {}
 
     def pytest_runtest_logreport(self, report):
         test = f"{self.root}/{report.nodeid}"
         self.cpu[report.nodeid] += getattr(report, "cpu_seconds", 0)
         if report.failed:
             self.failed.add(test)
+            crash = getattr(report.longrepr, "reprcrash", None)
+            self.causes.setdefault(report.nodeid, (crash.message if crash else report.longreprtext).partition("\n")[0][:300])
             # The report of a crashed worker or of a collection error does not say what kind of test it was.
             if not getattr(report, "may_retry", False):
                 self.never_retry.add(test)
@@ -105,6 +107,6 @@ class Results:
     pytest_collectreport = pytest_runtest_logreport
 
     def pytest_sessionfinish(self):
-        failures = {"failed": sorted(self.failed), "never_retry": sorted(self.never_retry)}
+        failures = {"failed": sorted(self.failed), "never_retry": sorted(self.never_retry), "causes": self.causes}
         others = {"passed": len(self.passed - self.failed), "skips": sorted(self.skips.items()), "cpu": self.cpu}
         self.file.write_text(json.dumps(failures | others))
