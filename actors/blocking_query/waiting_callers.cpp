@@ -29,6 +29,7 @@ messages::RequestContext credentials_in(messages::RequestContext context) {
   context.clear_delta();
   context.clear_takes_rows();
   context.clear_may_omit_rows();
+  context.clear_fails_fast();
   return context;
 }
 

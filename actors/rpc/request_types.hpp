@@ -70,7 +70,7 @@ class request_type_of final : public request_type {
   }
   bool has_fallback(const message& request) const override {
     const auto* read = options(request);
-    return context(request).this_node() ||
+    return context(request).this_node() || context(request).fails_fast() ||
            (read != nullptr && (read->has_lookup() || read->has_follow() || read->has_cache()));
   }
 

@@ -156,12 +156,12 @@ Query dns_lane::read_query(const lookup& sent) const {
   if (!sent.token.empty() || settings_.tokens)
     query.mutable_context()->set_token(sent.token);
   query.mutable_context()->set_datacenter(m::folded(asked_.datacenter));
+  // A resolver gives up before rpc_hold_timeout.
+  query.mutable_context()->set_fails_fast(!query.context().datacenter().empty());
   auto& options = *query.mutable_options();
   if (settings_.allow_stale) {
     options.set_consistency(m::STALE);
     options.set_max_stale_ms(settings_.max_stale.count());
-    if (!query.context().datacenter().empty())  // a resolver would not wait out a stalled link
-      options.mutable_cache();
   }
   return query;
 }

@@ -11,6 +11,7 @@ void keep_what_is_asked(messages::RequestContext& context, messages::ReadOptions
   context.clear_patience_ms();
   context.clear_ticket();
   context.clear_seen();
+  context.clear_fails_fast();
   context.clear_takes_encoded();
   context.clear_known_digest();
   context.clear_takes_rows();
