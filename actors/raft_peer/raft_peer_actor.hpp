@@ -79,9 +79,7 @@ struct raft_peer_state {
     time_point since{};
     unsigned feature_level = 0;
     std::uint64_t offset = 0;  // proposed_bytes_ when it arrived
-    // Of a session's expiry: a later leadership has started its TTL anew. 0: this server did not
-    // lead.
-    std::optional<messages::term> only_in = {};
+    std::uint64_t only_in_term = 0;
   };
   struct logged_proposal {
     log_position position;

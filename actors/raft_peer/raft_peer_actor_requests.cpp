@@ -84,11 +84,8 @@ caf::result<m::CommandResult> raft_peer_state::on_propose(const m::Propose& requ
                                                        patience_passed_on(patience_of(request)));
   tell_time();
   const auto offset = std::exchange(proposed_bytes_, proposed_bytes_ + data->size());
-  std::optional<messages::term> only_in;
-  if (request.command().session_destroy().is_expired())
-    only_in = core_->status().role == role_name::leader ? core_->status().term : messages::term{};
   propose({*std::move(data), promise, now() + hold, metrics_->time_of(request.command()), now(),
-           storage::needed_vocabulary(request.command()), offset, only_in});
+           storage::needed_vocabulary(request.command()), offset, request.only_in_term()});
   flush_soon();
   return promise;
 }
@@ -123,7 +120,7 @@ void raft_peer_state::propose(held_proposal wanted) {
       held_proposals_.push_back(std::move(wanted));
     return;
   }
-  if (wanted.only_in && wanted.only_in != status.term)
+  if (wanted.only_in_term != 0 && wanted.only_in_term != status.term.value)
     return refuse(wanted.promise, {errc::not_leader, ""});
   if (wanted.feature_level > core_->common_vocabulary())
     return refuse(wanted.promise, feature_level_refusal(wanted.feature_level));

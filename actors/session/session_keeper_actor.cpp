@@ -283,6 +283,7 @@ class session_keeper_state {
     auto& command = *proposal.mutable_command()->mutable_session_destroy();
     command.set_id(id);
     command.set_is_expired(true);
+    proposal.set_only_in_term(term_);  // another leader may have renewed it since
     self_->request(needs_.raft_peer, needs_.hold_timeout + answer_margin, std::move(proposal))
         .then(
             [this, id, since = now()](const m::CommandResult&) {
