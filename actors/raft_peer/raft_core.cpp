@@ -97,12 +97,16 @@ void raft_core::tick(time_point now) {
       give_up_handover();
     return;
   }
-  extend_election_for_disk(now);
   if (now < election_due())
     return;
+  if (auto* stands = std::get_if<candidate>(&role_);
+      stands != nullptr && !hard_state_is_durable()) {
+    stands->election_due = draw_election_due(now);  // its vote requests have not been sent yet
+    return;
+  }
   // With a stalled disk it could not win, and its higher term would depose the next leader.
   if (is_voter(options_.self.value) && !is_installing() && may_vote_or_stand() &&
-      !is_disk_stalled(now))
+      can_store_vote(now))
     ask_for_votes(!is_only_voter(), now);
   else  // a candidate whose vote was taken from it in the meantime does not stand on
     role_ = follower{.leader = {}, .election_due = draw_election_due(now)};
@@ -110,8 +114,16 @@ void raft_core::tick(time_point now) {
 
 void raft_core::on_persisted(write_number number, time_point now) {
   ensure(number < next_write_);
-  extend_election_for_disk(now);
+  record_sync(now);
+  const bool was_storing_vote = !hard_state_is_durable() && !hard_state_.voted_for().empty();
   durable_write_ = std::max(durable_write_, number);
+  // Its messages leave only now, so the election needs a whole timeout from here.
+  if (was_storing_vote && hard_state_is_durable() && !status().leader) {
+    auto* stands = std::get_if<candidate>(&role_);
+    auto& due = stands != nullptr ? stands->election_due : std::get<follower>(role_).election_due;
+    if (due < now + options_.election_timeout_min)
+      due = draw_election_due(now);
+  }
   const auto done = std::find_if(writes_.begin(), writes_.end(),
                                  [&](const auto& write) { return write.number > number; });
   for (auto write = writes_.begin(); write != done; ++write)
@@ -128,8 +140,7 @@ void raft_core::on_persisted(write_number number, time_point now) {
 raft_output raft_core::take_output(time_point now) {
   if (std::holds_alternative<leader>(role_)) {
     advance_servers(now);
-    hand_over_if_disk_lags(now);
-    advance_handover();
+    advance_handover(now);
     replicate(now);
     step_down_if_removed(now);
   }
@@ -202,7 +213,10 @@ void raft_core::on_request_vote(const std::string& from, const messages::Request
   if (!request.pre_vote() && request.term() > hard_state_.term())
     adopt_term(request.term(), now);
   const bool is_free = hard_state_.voted_for().empty() || hard_state_.voted_for() == from;
-  const bool may_vote = request.pre_vote() ? request.term() > hard_state_.term()
+  const bool is_disk_ready = request.leader_stall_ms() == 0
+                                 ? can_store_vote(now)
+                                 : outpaces_leader(request.leader_stall_ms(), now);
+  const bool may_vote = request.pre_vote() ? request.term() > hard_state_.term() && is_disk_ready
                                            : request.term() == hard_state_.term() && is_free;
   const bool granted =
       may_vote && may_vote_or_stand() && is_up_to_date(request) && may_begin_with(from, request);
@@ -229,8 +243,11 @@ void raft_core::on_vote_reply(const std::string& from, const messages::VoteReply
     return adopt_term(reply.term(), now);
   auto* stands = std::get_if<candidate>(&role_);
   const auto stood_in = hard_state_.term() + (reply.pre_vote() ? 1 : 0);
-  if (!stands || !reply.granted() || stands->pre_vote != reply.pre_vote() ||
-      reply.term() != stood_in) {
+  const bool is_awaited =
+      stands == nullptr
+          ? reply.pre_vote() && now < takeover_poll_due_ + options_.election_timeout_min
+          : (reply.pre_vote() ? stands->pre_vote : stands->own_vote.has_value());
+  if (!is_awaited || !reply.granted() || reply.term() != stood_in) {
     ++ignored_.stale;
     return;
   }
@@ -238,7 +255,11 @@ void raft_core::on_vote_reply(const std::string& from, const messages::VoteReply
     ++ignored_.unknown_sender;
     return;
   }
-  stands->granted.insert(from);
+  if (stands == nullptr) {
+    takeover_support_[from] = now;
+    return;
+  }
+  (reply.pre_vote() ? stands->pre_votes : stands->votes).insert(from);
   count_votes(now);
 }
 
@@ -309,7 +330,7 @@ void raft_core::on_timeout_now(const std::string& from, const messages::TimeoutN
   const bool follows = std::holds_alternative<follower>(role_) &&
                        request.term() == hard_state_.term() && wanted == log_.last();
   if (!follows || from.empty() || !is_voter(options_.self.value) || is_installing() ||
-      !may_vote_or_stand() || is_disk_stalled(now)) {
+      !may_vote_or_stand() || (is_disk_stalled(now) && !has_takeover_support(now))) {
     ++ignored_.leadership_transfer;
     return;
   }
@@ -318,36 +339,40 @@ void raft_core::on_timeout_now(const std::string& from, const messages::TimeoutN
 
 void raft_core::ask_for_votes(bool pre_vote, time_point now, bool by_transfer) {
   candidate stands{.pre_vote = pre_vote,
-                   .granted = {},
+                   .pre_votes = {},
+                   .votes = {},
                    .own_vote = {},
-                   .election_due = draw_election_due(now),
-                   .by_transfer = by_transfer};
+                   .election_due = draw_election_due(now)};
   if (!pre_vote) {
     hard_state_.set_term(hard_state_.term() + 1);
     hard_state_.set_voted_for(options_.self.value);
     bind_to_first_servers();
     save_hard_state();
     stands.own_vote = hard_state_write_;
+  } else if (auto* earlier = std::get_if<candidate>(&role_)) {  // a slow voter may yet elect it
+    stands.votes = std::move(earlier->votes);
+    stands.own_vote = earlier->own_vote;
   }
-  send_vote_requests(stands);
+  send_vote_requests(pre_vote, by_transfer);
   role_ = std::move(stands);
   count_votes(now);
 }
 
-void raft_core::send_vote_requests(const candidate& stands) {
+void raft_core::send_vote_requests(bool pre_vote, bool by_transfer, std::uint32_t leader_stall_ms) {
   for (const auto& voter : servers_.voters()) {
     if (voter == options_.self.value)
       continue;
     RaftMessage message;
     auto& request = *message.mutable_request_vote();
-    request.set_term(hard_state_.term() + (stands.pre_vote ? 1 : 0));
+    request.set_term(hard_state_.term() + (pre_vote ? 1 : 0));
     request.set_last_log_index(log_.last().index.value);
     request.set_last_log_term(log_.last().term.value);
-    request.set_pre_vote(stands.pre_vote);
-    request.set_leadership_transfer(stands.by_transfer);
+    request.set_pre_vote(pre_vote);
+    request.set_leadership_transfer(by_transfer);
+    request.set_leader_stall_ms(leader_stall_ms);
     if (begins_a_datacenter())
       *request.mutable_first_servers() = configuration();
-    if (stands.pre_vote)
+    if (pre_vote)
       send_now(voter, std::move(message));
     else  // else a restart could stand twice in one term and forget whom it voted for
       send_once_durable(voter, std::move(message));
@@ -356,17 +381,20 @@ void raft_core::send_vote_requests(const candidate& stands) {
 
 void raft_core::count_votes(time_point now) {
   auto& stands = std::get<candidate>(role_);
-  if (stands.pre_vote || durable_write_ >= *stands.own_vote)
-    stands.granted.insert(options_.self.value);
-  const auto votes = std::count_if(stands.granted.begin(), stands.granted.end(),
-                                   [this](const std::string& id) { return is_voter(id); });
-  const auto voters = servers_.voters().size();
-  if (static_cast<std::size_t>(votes) < (begins_a_datacenter() ? voters : majority(voters)))
-    return;
   if (stands.pre_vote)
-    ask_for_votes(false, now);
-  else
+    stands.pre_votes.insert(options_.self.value);
+  if (stands.own_vote && durable_write_ >= *stands.own_vote)
+    stands.votes.insert(options_.self.value);
+  const auto wins = [this](const std::set<std::string>& granted) {
+    const auto votes =
+        std::ranges::count_if(granted, [this](const std::string& id) { return is_voter(id); });
+    const auto voters = servers_.voters().size();
+    return std::cmp_greater_equal(votes, begins_a_datacenter() ? voters : majority(voters));
+  };
+  if (wins(stands.votes))
     become_leader(now);
+  else if (wins(stands.pre_votes))
+    ask_for_votes(false, now);
 }
 
 void raft_core::become_leader(time_point now) {

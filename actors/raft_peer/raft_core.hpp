@@ -186,6 +186,7 @@ class raft_core {
   std::vector<nanoseconds> voters_silences(time_point now) const;
   // How long the oldest write that is not durable yet has waited; 0: there is none.
   nanoseconds write_wait(time_point now) const;
+  bool is_disk_stalled(time_point now) const;
   // Null unless this server leads that one.
   const follower_progress* progress_of(const std::string& id) const;
   // The first entry that a follower needs after its snapshot; 0: none does.
@@ -215,10 +216,10 @@ class raft_core {
   };
   struct candidate {
     bool pre_vote = true;  // 9.6: asks whether it could win, in the same term still
-    std::set<std::string> granted;
+    std::set<std::string> pre_votes;
+    std::set<std::string> votes;           // of the current term, also during the next pre-vote
     std::optional<write_number> own_vote;  // counts once this write is durable
     time_point election_due;
-    bool by_transfer = false;
   };
   struct waiting_read {
     read_ticket ticket;
@@ -280,7 +281,7 @@ class raft_core {
   void become_follower(std::optional<messages::server_id> leader, time_point now);
   void on_timeout_now(const std::string& from, const messages::TimeoutNow& request, time_point now);
   void ask_for_votes(bool pre_vote, time_point now, bool by_transfer = false);
-  void send_vote_requests(const candidate& stands);
+  void send_vote_requests(bool pre_vote, bool by_transfer, std::uint32_t leader_stall_ms = 0);
   void count_votes(time_point now);
   void become_leader(time_point now);
   time_point draw_election_due(time_point now);
@@ -342,7 +343,7 @@ class raft_core {
   void sync_peers();
   void advance_catch_up(const std::string& id, time_point now);
   void advance_servers(time_point now);
-  void advance_handover();
+  void advance_handover(time_point now);
   void tell_to_stand(const std::string& to);
   void give_up_handover();
   void step_down_if_removed(time_point now);
@@ -351,10 +352,13 @@ class raft_core {
   // -- raft_core_disk.cpp: a server whose disk has stalled ------------------------
 
   nanoseconds disk_stall_timeout() const;
-  bool is_disk_stalled(time_point now) const;
-  nanoseconds prompt_write() const;
-  void hand_over_if_disk_lags(time_point now);
-  void extend_election_for_disk(time_point now);
+  nanoseconds sync_age(time_point now) const;
+  std::uint32_t stall_ms(time_point now) const;
+  void record_sync(time_point now);
+  bool outpaces_leader(std::uint32_t leader_stall_ms, time_point now) const;
+  bool can_store_vote(time_point now) const;
+  bool offer_takeover(std::uint32_t leader_stall_ms, time_point now);
+  bool has_takeover_support(time_point now) const;
 
   // -- shared ----------------------------------------------------------------
 
@@ -389,10 +393,13 @@ class raft_core {
 
   write_number next_write_{1};
   write_number durable_write_{};
-  std::vector<write_under_way> writes_;       // ascend
-  raft_output output_;                        // collected since the last take_output()
-  std::optional<write_under_way> overtaken_;  // the followers committed it on their own
-  time_point hand_over_at_;
+  std::vector<write_under_way> writes_;  // ascend
+  time_point last_sync_end_;
+  nanoseconds slowest_sync_{};  // of the recent ones
+  time_point slowest_sync_end_;
+  time_point takeover_poll_due_ = time_point::min();
+  std::map<std::string, time_point> takeover_support_;  // when each voter last granted its pre-vote
+  raft_output output_;                                  // collected since the last take_output()
   ignored_counters ignored_;
 };
 

@@ -1,8 +1,10 @@
 // Heartbeats do not depend on the disk, so a leader whose disk has stalled would lead forever and
-// acknowledge nothing. It compares its disk with the quorum's, and hands over if that helps.
+// acknowledge nothing. It reports the stall, and hands over to a follower that the others would
+// elect. Only the followers can tell: the leader knows neither their disks nor their links.
 #include <algorithm>
-#include <iterator>
+#include <utility>
 
+#include "actors/raft_peer/quorum.hpp"
 #include "actors/raft_peer/raft_core.hpp"
 
 namespace troupe::actors::raft {
@@ -15,50 +17,59 @@ nanoseconds raft_core::disk_stall_timeout() const {
   return std::max(options_.election_timeout_max, options_.disk_stall_min);
 }
 
-// Two such writes fit into an election timeout.
-nanoseconds raft_core::prompt_write() const {
-  return options_.election_timeout_max * 3 / 8;
-}
-
 bool raft_core::is_disk_stalled(time_point now) const {
   return write_wait(now) >= disk_stall_timeout();
 }
 
-void raft_core::hand_over_if_disk_lags(time_point now) {
-  if (overtaken_ && (overtaken_->number <= durable_write_ || is_handing_over()))
-    overtaken_.reset();
-  // A write waits for at most two syncs, so equally slow disks never differ by this factor.
-  constexpr int stall_factor = 4;
-  const auto slowest = disk_stall_timeout() * 3 / 2;
-  const auto uncommitted = std::ranges::partition_point(
-      writes_, [this](const auto& write) { return write.last.index <= commit_index_; });
-  if (!overtaken_ && uncommitted != writes_.begin()) {
-    const auto& newest = *std::prev(uncommitted);
-    const auto took = now - newest.since;
-    if (newest.last.index > log_.durable_index() && took <= slowest) {
-      overtaken_ = newest;
-      hand_over_at_ = newest.since + std::max(disk_stall_timeout(),
-                                              took > prompt_write() ? stall_factor * took : took);
-    }
-  }
-  const auto tolerated = std::clamp(write_wait(now) / stall_factor, prompt_write(), slowest);
-  const bool is_quorum_slow = uncommitted != writes_.end() && now - uncommitted->since > tolerated;
-  if (!overtaken_ || now < hand_over_at_ || is_quorum_slow)
-    return;
-  output_.hands_over_for_disk = transfer_leadership(std::nullopt, now).has_value();
-  // The successor must catch up, and then store its vote.
-  if (auto& transfer = std::get<leader>(role_).handing_over; transfer && tolerated > prompt_write())
-    transfer->due += 2 * tolerated;
+// Unlike write_wait(), without the time in the queue.
+nanoseconds raft_core::sync_age(time_point now) const {
+  return std::min(write_wait(now), now - last_sync_end_);
 }
 
-// An election needs the candidate's sync and then a voter's, which may be as slow as this one.
-void raft_core::extend_election_for_disk(time_point now) {
-  const auto wait = write_wait(now);
-  if (wait <= prompt_write() || hard_state_is_durable() || is_disk_stalled(now) || status().leader)
-    return;
-  auto* stands = std::get_if<candidate>(&role_);
-  auto& due = stands != nullptr ? stands->election_due : std::get<follower>(role_).election_due;
-  due = draw_election_due(now + wait);
+std::uint32_t raft_core::stall_ms(time_point now) const {
+  const auto age = is_disk_stalled(now) ? sync_age(now) : nanoseconds{0};
+  return static_cast<std::uint32_t>(age / std::chrono::milliseconds{1});
+}
+
+// A slow sync counts for a while, since disks that stall together do not recover at one instant.
+void raft_core::record_sync(time_point now) {
+  const auto took = sync_age(now);
+  last_sync_end_ = now;
+  if (took >= slowest_sync_ || now >= slowest_sync_end_ + disk_stall_timeout()) {
+    slowest_sync_ = took;
+    slowest_sync_end_ = now;
+  }
+}
+
+bool raft_core::outpaces_leader(std::uint32_t leader_stall_ms, time_point now) const {
+  constexpr int factor = 3;
+  return !std::holds_alternative<leader>(role_) && factor * std::max(slowest_sync_, sync_age(now)) <
+                                                       std::chrono::milliseconds{leader_stall_ms};
+}
+
+// Otherwise it neither campaigns nor grants a pre-vote, which could end an election that is only
+// waiting for a disk.
+bool raft_core::can_store_vote(time_point now) const {
+  return hard_state_is_durable() && !is_disk_stalled(now);
+}
+
+// Polls the voters with a pre-vote, but keeps following, so the leader's lease holds.
+bool raft_core::offer_takeover(std::uint32_t leader_stall_ms, time_point now) {
+  if (!outpaces_leader(leader_stall_ms, now) || !is_voter(options_.self.value) ||
+      !may_vote_or_stand())
+    return false;
+  if (now >= takeover_poll_due_) {
+    takeover_poll_due_ = now + options_.heartbeat_interval;
+    send_vote_requests(true, true, leader_stall_ms);
+  }
+  return has_takeover_support(now);
+}
+
+bool raft_core::has_takeover_support(time_point now) const {
+  const auto others = std::ranges::count_if(takeover_support_, [&](const auto& granted) {
+    return is_voter(granted.first) && now < granted.second + options_.election_timeout_min;
+  });
+  return std::cmp_greater_equal(others + 1, majority(servers_.voters().size()));
 }
 
 }  // namespace troupe::actors::raft

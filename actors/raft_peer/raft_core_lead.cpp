@@ -152,6 +152,7 @@ messages::AppendEntries raft_core::append_after(log_index prev, time_point now) 
   request.set_sent_at_ns(static_cast<std::uint64_t>(now.time_since_epoch().count()));
   request.set_read_round(std::get<leader>(role_).read_round);
   request.set_last_log_index(log_.last().index.value);
+  request.set_leader_stall_ms(stall_ms(now));
   return request;
 }
 
@@ -192,6 +193,9 @@ void raft_core::on_append_reply(const std::string& from, const messages::AppendR
     progress->accepted({reply.match_index()}, now);
     advance_commit();
     advance_catch_up(from, now);
+    if (reply.can_take_over() && is_disk_stalled(now) &&
+        transfer_leadership(messages::server_id{from}, now))
+      output_.hands_over_for_disk = true;
   } else if (reply.refilling() && reply.conflict_index() <= progress->match_index().value) {
     progress->lost_entries({reply.conflict_index()});
   } else if (!progress->refused({reply.prev_log_index()}, next_to_try(reply))) {

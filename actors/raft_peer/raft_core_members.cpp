@@ -278,15 +278,16 @@ std::string raft_core::furthest_voter() const {
 }
 
 // With every heartbeat again, for one may be lost.
-void raft_core::advance_handover() {
+void raft_core::advance_handover(time_point now) {
   auto& lead = std::get<leader>(role_);
   if (!lead.handing_over || (lead.handing_over->told && !lead.heartbeat_wanted))
     return;
   const auto peer = lead.peers.find(lead.handing_over->to);
   if (peer == lead.peers.end())
     return give_up_handover();
-  // A proposal that is uncommitted when the leader steps down fails.
-  if (std::min(peer->second.match_index(), commit_index_) < log_.last().index)
+  // A proposal that is uncommitted when the leader steps down fails. On a stalled disk all do.
+  if (std::min(peer->second.match_index(), commit_index_) < log_.last().index &&
+      !is_disk_stalled(now))
     return;
   lead.handing_over->told = true;
   tell_to_stand(lead.handing_over->to);

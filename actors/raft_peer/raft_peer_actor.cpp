@@ -374,6 +374,9 @@ void raft_peer_state::publish() {
   settle_changes();
   settle_transfers();
   const bool was_leader = published_.role == role_name::leader;
+  // The followers may have committed a write first. Its result needs only this server's disk.
+  if (!leads || (was_leader && status.term != published_.term))
+    fail_proposals_after(core_->is_disk_stalled(now()) ? committed_ : status.commit_index);
   if (status.term == published_.term && leads == was_leader && status.leader == published_.leader)
     return;
   lag_ = {};
@@ -381,8 +384,6 @@ void raft_peer_state::publish() {
   needs_->shared->set_behind(false);
   needs_->shared->leads(leads);
   needs_->shared->leader_is(status.leader ? status.leader->value : std::string());
-  if (was_leader && (!leads || status.term != published_.term))
-    fail_proposals_after(committed_);
   if (status.leader)
     retry_forwarded_reads(status.leader->value);
   measure_role(status);

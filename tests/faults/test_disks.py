@@ -10,6 +10,7 @@ import socket
 import subprocess
 
 from faults.frozen_disk import ext4_disk, frozen
+from faults.test_outdated_servers import block
 from support.access import ROOT
 from support.agent import BINARY, wait_for
 
@@ -54,13 +55,24 @@ def test_a_stalled_disk_of_the_leader_or_a_follower_costs_only_the_failure_toler
         assert datacenter.term() == term + elections
 
 
+def test_a_stalled_leader_that_is_cut_from_one_follower_hands_over_to_the_other(start_datacenter):
+    datacenter = start_datacenter(clients=0)
+    wait_for_health(datacenter, [])
+    leader, (near, far) = datacenter.leader(), datacenter.followers()
+    block(far, leader)
+    wait_for_health(datacenter, [far])
+    leader.slow_disk(STALL_MS)
+    wait_until_served([near, far])
+    leader.slow_disk(0)
+    assert datacenter.leader() is near
+
+
 def test_reads_at_followers_and_renewals_do_not_wait_for_the_leaders_disk(start_datacenter):
     datacenter = start_datacenter(clients=0)
     wait_for_health(datacenter, [])
     leader, followers = datacenter.leader(), datacenter.followers()
     session = leader.put("/v1/session/create", {"TTL": "10s"}).json()["ID"]
-    for each in followers:
-        each.slow_disk(500)  # too slow to take over
+    block(*followers)  # so that neither can take over
     leader.slow_disk(STALL_MS)
     with concurrent.futures.ThreadPoolExecutor(1) as pool:
         write = pool.submit(leader.put, "/v1/kv/key", 1, timeout=15)
@@ -70,6 +82,20 @@ def test_reads_at_followers_and_renewals_do_not_wait_for_the_leaders_disk(start_
         for each in datacenter.servers:
             assert each.put(f"/v1/session/renew/{session}", None).status == 200
         assert not write.done()
+        leader.slow_disk(0)
+        assert write.result().text == "true"
+
+
+def test_a_transfer_fails_no_write_that_the_followers_have_committed_first(start_datacenter):
+    datacenter = start_datacenter(clients=0, performance={"raft_multiplier": 10})
+    wait_for_health(datacenter, [])
+    leader, (follower, _) = datacenter.leader(), datacenter.followers()
+    leader.slow_disk(600)
+    with concurrent.futures.ThreadPoolExecutor(1) as pool, contextlib.closing(leader.connection(10)) as operator:
+        write = pool.submit(leader.put, "/v1/kv/key", 1, timeout=15)
+        wait_for(lambda: follower.get("/v1/kv/key?stale").status == 200)
+        operator.request("POST", "/v1/operator/raft/transfer-leader")
+        assert operator.getresponse().status == 200
         leader.slow_disk(0)
         assert write.result().text == "true"
 

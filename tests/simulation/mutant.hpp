@@ -38,8 +38,8 @@ struct known_mutant {
 };
 
 inline constexpr std::array known_mutants{
-    known_mutant{mutant::forgets_its_vote, "forgets_its_vote", 218},
-    known_mutant{mutant::forgets_its_term, "forgets_its_term", 28},
+    known_mutant{mutant::forgets_its_vote, "forgets_its_vote", 290},
+    known_mutant{mutant::forgets_its_term, "forgets_its_term", 32},
     known_mutant{mutant::answers_before_the_sync, "answers_before_the_sync", 2},
     known_mutant{mutant::reads_without_a_lease, "reads_without_a_lease", 13},
     known_mutant{mutant::clocks_out_of_bounds, "clocks_out_of_bounds", 14},
@@ -56,7 +56,7 @@ inline constexpr std::array known_mutants{
                  actors::raft::seeded_fault::changes_servers_too_late},
     known_mutant{mutant::changes_servers_two_at_a_time, "changes_servers_two_at_a_time", 1366,
                  actors::raft::seeded_fault::changes_servers_two_at_a_time},
-    known_mutant{mutant::votes_while_it_is_refilled, "votes_while_it_is_refilled", 59,
+    known_mutant{mutant::votes_while_it_is_refilled, "votes_while_it_is_refilled", 73,
                  actors::raft::seeded_fault::votes_while_it_is_refilled},
 };
 

@@ -4,6 +4,7 @@
 #include <cstddef>
 #include <cstdint>
 #include <optional>
+#include <set>
 #include <string>
 #include <utility>
 #include <vector>
@@ -59,6 +60,10 @@ class three_servers {
       one.sync_time = one.leads() ? leader : followers;
   }
 
+  void cut(const server& from, const server& to) {
+    cut_.emplace(from.core->self().value, to.core->self().value);
+  }
+
   // With about twenty writes a second.
   void run(nanoseconds time) {
     for (const auto end = now_ + time; now_ < end; now_ += 5ms) {
@@ -92,13 +97,17 @@ class three_servers {
   }
 
   void send(const std::vector<messages::RaftMessage>& all) {
-    wire_.insert(wire_.end(), all.begin(), all.end());
+    for (const auto& message : all) {
+      if (!cut_.contains({message.from(), message.to()}))
+        wire_.push_back(message);
+    }
   }
 
   prng random_;
   time_point now_{50s};
   std::array<server, 3> servers_;
   std::vector<messages::RaftMessage> wire_;
+  std::set<std::pair<std::string, std::string>> cut_;
   std::size_t first_leader_ = 0;
   int handovers_ = 0;
 };
@@ -122,14 +131,42 @@ TEST(slow_disk, a_stalled_leader_hands_over_once_and_catches_up_later) {
 
 TEST(slow_disk, a_stalled_leader_hands_over_to_followers_that_are_merely_slow) {
   for (std::uint64_t seed = 1; seed <= 40; ++seed) {
-    for (const auto sync : {250ms, 400ms, 600ms, 700ms}) {
+    for (const auto sync : {250ms, 400ms, 600ms, 700ms, 1600ms}) {
       three_servers all(seed);
+      const auto term = all[0].term() + 1;
       all.set_sync_times(1h, sync);
-      all.run(2s + 16 * sync);
+      all.run(1s + 9 * sync);
       EXPECT_TRUE(all[1].leads() || all[2].leads()) << seed << " " << sync.count();
-      const auto term = all[1].term();
       all.run(5s);
       EXPECT_EQ(all[1].term(), term) << seed << " " << sync.count();
+    }
+  }
+}
+
+TEST(slow_disk, a_stalled_leader_that_is_cut_off_from_one_follower_hands_over_to_the_other) {
+  for (std::uint64_t seed = 1; seed <= 30; ++seed) {
+    three_servers all(seed);
+    if (seed % 3 != 0)
+      all.cut(all[0], all[2]);
+    if (seed % 3 != 1)
+      all.cut(all[2], all[0]);
+    all.run(2s);
+    all.set_sync_times(1h, 20ms);
+    all.run(2s);
+    EXPECT_TRUE(all[1].leads()) << seed;
+    EXPECT_GT(all[1].core->status().commit_index, all[1].core->own_term_index()) << seed;
+  }
+}
+
+TEST(slow_disk, an_election_ends_although_a_vote_takes_longer_than_its_timeout) {
+  for (std::uint64_t seed = 1; seed <= 30; ++seed) {
+    for (const auto sync : {300ms, 900ms, 2500ms}) {
+      three_servers all(seed);
+      all.set_sync_times(sync, sync);
+      all.run(1s);
+      all[0].is_down = true;
+      all.run(4s + 8 * sync);  // allows for a split vote
+      EXPECT_TRUE(all[1].leads() || all[2].leads()) << seed << " " << sync.count();
     }
   }
 }
@@ -163,9 +200,15 @@ TEST(slow_disk, a_short_stall_causes_no_handover_even_with_the_shortest_timeouts
 
 TEST(slow_disk, a_stalled_leader_stays_if_the_others_could_not_elect_one) {
   three_servers slow;
-  slow.set_sync_times(1h, 1600ms);
+  slow[0].sync_time = slow[1].sync_time = 1h;
   slow.run(10s);
   EXPECT_TRUE(slow[0].leads());
+
+  three_servers apart;
+  apart.cut(apart[1], apart[2]);
+  apart[0].sync_time = 1h;
+  apart.run(10s);
+  EXPECT_TRUE(apart[0].leads());
 
   three_servers short_of_one;
   short_of_one[0].sync_time = 1h;

@@ -81,8 +81,6 @@ void cluster::pause(host server) {
 void cluster::set_disk_time(host server, duration time) {
   changed(fmt::format("a write of {} takes {} ms", name_of(server), time / 1ms));
   is_stalled_[server] = time > 1s;
-  if (!is_stalled_[server])  // a handover and its election wait for several writes
-    handover_end_ = std::max(handover_end_, world_.now() + 8 * time);
   agents_[server]->running.set_disk_time(time);
 }
 
@@ -125,14 +123,6 @@ bool cluster::leads_quorum(host server) const {
 }
 
 bool cluster::has_quorum() const {
-  // A stalled leader that lacks a follower cannot tell that the others could replace it.
-  for (host at = 0; at < servers; ++at) {
-    const bool lacks_follower = std::ranges::any_of(network_.cut, [at](const auto& link) {
-      return link.first < servers && (link.first == at || link.second == at);
-    });
-    if (is_stalled_[at] && lacks_follower && agents_[at]->leads.leads())
-      return false;
-  }
   return leads_quorum(0) || leads_quorum(1);
 }
 

@@ -37,10 +37,8 @@ class cluster {
 
   // Since when the faults have been the same.
   virtual_time stable_since() const { return stable_since_; }
-  // The recovery time counts from then: later, beside slow disks.
-  virtual_time settled_since() const { return std::max(stable_since_, handover_end_); }
-  // Time limits count from then: later still, after delayed packets.
-  virtual_time calm_since() const { return std::max(settled_since(), delays_end_); }
+  // Time limits count from then: later, after delayed packets.
+  virtual_time calm_since() const { return std::max(stable_since_, delays_end_); }
   // Some majority is healthy, and connected in both directions.
   bool has_quorum() const;
   // It is, or can dial, the leader or a healthy follower that is connected to it. Between two
@@ -64,7 +62,6 @@ class cluster {
   std::array<bool, hosts> is_stalled_{};
   std::array<std::string, servers> traced_;
   virtual_time stable_since_{};
-  virtual_time handover_end_{};
   virtual_time delays_end_{};
   int starts_ = 0;
 };

@@ -66,7 +66,7 @@ void workload::send(host at, const std::string& name, Request request, Then then
   constexpr bool is_repeatable = !std::is_same_v<Request, m::Propose>;
   const bool must_succeed =
       agents_.reaches_quorum(at) &&
-      (is_repeatable || world_.now() >= agents_.settled_since() + recovery_time);
+      (is_repeatable || world_.now() >= agents_.stable_since() + recovery_time);
   const auto open =
       open_.insert(open_.end(), {name, at, &through, world_.now(), is_repeatable, must_succeed});
   through.request(below(world_.random(), 4), std::move(request), [=, this](const auto& outcome) {
