@@ -150,9 +150,10 @@ class raft_core {
   // Of a server that is not there: done already. A leader removes itself last: it steps down once
   // that is committed (4.2.2).
   messages::result<void> remove_server(const messages::server_id& id);
-  // Whether a majority of the other voters has responded to a message sent at `since` or later.
-  // Also true if remove_server() would remove no voter.
-  bool keeps_quorum_without(const messages::server_id& id, time_point since) const;
+  // Whether a majority of the other voters has responded to a message sent at `since` or later,
+  // and has stored the log up to `stored`. Also true if remove_server() would remove no voter.
+  bool keeps_quorum_without(const messages::server_id& id, time_point since,
+                            messages::log_index stored) const;
   // Unset: to the voter that is furthest. Given up after an election timeout (3.10).
   messages::result<void> transfer_leadership(const std::optional<messages::server_id>& to,
                                              time_point now);
@@ -354,6 +355,7 @@ class raft_core {
   nanoseconds disk_stall_timeout() const;
   nanoseconds sync_age(time_point now) const;
   std::uint32_t stall_ms(time_point now) const;
+  nanoseconds recent_sync(time_point now) const;
   void record_sync(time_point now);
   bool outpaces_leader(std::uint32_t leader_stall_ms, time_point now) const;
   bool can_store_vote(time_point now) const;
@@ -394,6 +396,7 @@ class raft_core {
   write_number next_write_{1};
   write_number durable_write_{};
   std::vector<write_under_way> writes_;  // ascend
+  nanoseconds last_sync_{};
   time_point last_sync_end_;
   nanoseconds slowest_sync_{};  // of the recent ones
   time_point slowest_sync_end_;

@@ -32,19 +32,24 @@ std::uint32_t raft_core::stall_ms(time_point now) const {
 }
 
 // A slow sync counts for a while, since disks that stall together do not recover at one instant.
+nanoseconds raft_core::recent_sync(time_point now) const {
+  return now < slowest_sync_end_ + disk_stall_timeout() ? slowest_sync_ : last_sync_;
+}
+
 void raft_core::record_sync(time_point now) {
-  const auto took = sync_age(now);
+  last_sync_ = sync_age(now);
   last_sync_end_ = now;
-  if (took >= slowest_sync_ || now >= slowest_sync_end_ + disk_stall_timeout()) {
-    slowest_sync_ = took;
+  if (last_sync_ >= recent_sync(now)) {
+    slowest_sync_ = last_sync_;
     slowest_sync_end_ = now;
   }
 }
 
 bool raft_core::outpaces_leader(std::uint32_t leader_stall_ms, time_point now) const {
   constexpr int factor = 3;
-  return !std::holds_alternative<leader>(role_) && factor * std::max(slowest_sync_, sync_age(now)) <
-                                                       std::chrono::milliseconds{leader_stall_ms};
+  return !std::holds_alternative<leader>(role_) &&
+         factor * std::max(recent_sync(now), sync_age(now)) <
+             std::chrono::milliseconds{leader_stall_ms};
 }
 
 // Otherwise it neither campaigns nor grants a pre-vote, which could end an election that is only

@@ -158,14 +158,19 @@ result<void> raft_core::finalize_upgrade(log_index checked_configuration) {
   return {};
 }
 
-bool raft_core::keeps_quorum_without(const server_id& id, time_point since) const {
+bool raft_core::keeps_quorum_without(const server_id& id, time_point since,
+                                     log_index stored) const {
   const auto* lead = std::get_if<leader>(&role_);
   const auto& voters = servers_.voters();
   if (!lead || !is_voter(id.value) || voters.size() == 1)
     return true;
   const auto live = std::ranges::count_if(voters, [&](const std::string& voter) {
-    return voter != id.value &&
-           (voter == options_.self.value || lead->peers.at(voter).echoed_send_time() >= since);
+    if (voter == id.value)
+      return false;
+    if (voter == options_.self.value)
+      return log_.durable_index() >= stored;
+    const auto& peer = lead->peers.at(voter);
+    return peer.echoed_send_time() >= since && peer.match_index() >= stored;
   });
   return 2 * live > std::ssize(voters) - 1;
 }

@@ -110,8 +110,10 @@ struct raft_peer_state {
     bool removes = false;
     change_promise promise;
     time_point deadline;
-    // Of a removal that has not begun: the remaining voters must respond first.
+    // Of a removal that has not begun: the remaining voters must respond first, and store the log
+    // as it was then.
     std::optional<time_point> probing_since = {};
+    messages::log_index must_store = {};
     unsigned finalizes = 0;  // this feature level, instead of changing a server
   };
   struct installation {

@@ -60,18 +60,21 @@ caf::result<m::RaftServersChanged> raft_peer_state::on_remove_server(
   server.set_id(request.id());
   server_change wanted{
       std::move(server), true, {}, {}, request.force() ? time_point::min() : now()};
+  if (!request.force())
+    wanted.must_store = core_->status().last.index;
   if (auto advanced = advance_removal(wanted); !advanced)
     return to_caf(advanced.error());
   return await_change(std::move(wanted));
 }
 
-// Earlier responses do not count: a server may have died a moment ago.
+// Earlier responses do not count: a server may have died a moment ago. Nor do responses alone,
+// which need no disk.
 messages::result<void> raft_peer_state::advance_removal(server_change& wanted) {
   // Several heartbeats at any raft_multiplier, and less than an operator's request may take.
   constexpr std::chrono::seconds probe_timeout{3};
   if (!wanted.probing_since)
     return {};
-  if (core_->keeps_quorum_without({wanted.server.id()}, *wanted.probing_since)) {
+  if (core_->keeps_quorum_without({wanted.server.id()}, *wanted.probing_since, wanted.must_store)) {
     wanted.probing_since.reset();
     tell_time();
     flush_soon();
@@ -81,8 +84,8 @@ messages::result<void> raft_peer_state::advance_removal(server_change& wanted) {
     return {};
   return failure{errc::conflict,
                  "removing this server would lose the quorum: no majority of the remaining voters "
-                 "responds. Restart or remove the failed servers first, or use `troupe operator "
-                 "raft remove-peer -force`"};
+                 "responds and can write its log. Restart or remove the failed servers first, or "
+                 "use `troupe operator raft remove-peer -force`"};
 }
 
 caf::result<m::RaftServersChanged> raft_peer_state::on_finalize(const m::FinalizeUpgrade& request) {

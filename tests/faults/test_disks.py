@@ -67,6 +67,21 @@ def test_a_stalled_leader_that_is_cut_from_one_follower_hands_over_to_the_other(
     assert datacenter.leader() is near
 
 
+def test_a_stalled_leader_keeps_a_dead_follower_and_hands_over_when_it_returns(start_datacenter):
+    datacenter = start_datacenter(clients=0)
+    wait_for_health(datacenter, [])
+    leader, (live, dead) = datacenter.leader(), datacenter.followers()
+    dead.kill()
+    leader.slow_disk(STALL_MS)
+    with contextlib.suppress(TimeoutError):
+        leader.put("/v1/kv/key", 1, timeout=1)
+    wait_for(lambda: "would lose the quorum" in leader.log_text(), seconds=60, every=0.1, what="the refused cleanup")
+    dead.start()
+    wait_for(lambda: live.get("/v1/status/leader").json() not in ("", f"{leader.address}:8300"), seconds=20, what="the handover")
+    wait_until_served([live, dead])
+    leader.slow_disk(0)
+
+
 def test_reads_at_followers_and_renewals_do_not_wait_for_the_leaders_disk(start_datacenter):
     datacenter = start_datacenter(clients=0)
     wait_for_health(datacenter, [])

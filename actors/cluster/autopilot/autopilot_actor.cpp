@@ -260,7 +260,7 @@ class autopilot_state {
       }
     }
     for (const auto& id : gone.unknown_ids) {
-      log::info("autopilot: removed server {}, which is no longer a gossip member", id);
+      log::info("autopilot: removing server {}, which is no longer a gossip member", id);
       remove_from_raft(id);
     }
   }
@@ -273,7 +273,7 @@ class autopilot_state {
     self_->request(needs_.reader, timeout_after_hold({}), std::move(query))
         .then(
             [this, node, id](const m::Sessions& held) {
-              log::info("autopilot: removed dead server {}", node);
+              log::info("autopilot: removing dead server {}", node);
               if (std::ranges::any_of(held.sessions(),
                                       [](const m::Session& one) { return !one.ttl().empty(); }))
                 return remove_from_raft(id);

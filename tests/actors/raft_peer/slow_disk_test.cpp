@@ -64,6 +64,8 @@ class three_servers {
     cut_.emplace(from.core->self().value, to.core->self().value);
   }
 
+  void stop_writing() { is_writing_ = false; }
+
   // With about twenty writes a second.
   void run(nanoseconds time) {
     for (const auto end = now_ + time; now_ < end; now_ += 5ms) {
@@ -78,7 +80,7 @@ class three_servers {
 
  private:
   void step(server& one) {
-    if (random_() % 10 == 0) [[maybe_unused]]
+    if (is_writing_ && random_() % 10 == 0) [[maybe_unused]]
       const auto proposed = one.core->propose("value");
     one.core->tick(now_);
     auto output = one.core->take_output(now_);
@@ -110,6 +112,7 @@ class three_servers {
   std::set<std::pair<std::string, std::string>> cut_;
   std::size_t first_leader_ = 0;
   int handovers_ = 0;
+  bool is_writing_ = true;
 };
 
 TEST(slow_disk, a_stalled_leader_hands_over_once_and_catches_up_later) {
@@ -155,6 +158,34 @@ TEST(slow_disk, a_stalled_leader_that_is_cut_off_from_one_follower_hands_over_to
     all.run(2s);
     EXPECT_TRUE(all[1].leads()) << seed;
     EXPECT_GT(all[1].core->status().commit_index, all[1].core->own_term_index()) << seed;
+  }
+}
+
+TEST(slow_disk, a_disk_that_has_recovered_counts_as_fast_without_further_writes) {
+  three_servers all;
+  all[1].sync_time = 1h;
+  all.run(10s);
+  all[0].sync_time = 1h;
+  all.run(2s);
+  ASSERT_TRUE(all[0].leads());
+  all.stop_writing();
+  all[1].sync_time = 0ms;
+  all.run(1500ms);
+  EXPECT_TRUE(all[1].leads() || all[2].leads());
+}
+
+TEST(slow_disk, a_removal_keeps_no_quorum_that_needs_a_stalled_disk) {
+  for (const std::size_t slow : {0U, 1U}) {
+    for (const auto sync : {600ms, 60'000ms}) {
+      three_servers all;
+      all[2].is_down = true;
+      all[slow].sync_time = sync;
+      all.run(500ms);
+      const auto last = all[0].core->status().last.index;
+      all.run(2s);
+      EXPECT_EQ(all[0].core->keeps_quorum_without(all[2].core->self(), {}, last), sync < 1s)
+          << slow << " " << sync.count();
+    }
   }
 }
 
