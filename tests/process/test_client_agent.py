@@ -122,6 +122,19 @@ def instances(server):
             for row in server.get("/v1/health/service/web").json()}
 
 
+def test_services_return_after_a_removal_that_the_agent_did_not_see(server, client):
+    """The leader removes a node that left, and registers it when it is back. A watch may see only the result."""
+    wait_for(lambda: server.get("/v1/health/node/n2").json(), what="serfHealth")
+    assert client.put("/v1/agent/service/register", {"Name": "web"}).status == 200
+    node = {"Node": "n2", "ID": node_id(client), "Address": "127.0.0.1"}
+    check = {"Node": "n2", "CheckID": "serfHealth", "Name": "Serf Health Status", "Status": "passing"}
+    steps = [{"Node": {"Verb": verb, "Node": node}} for verb in ("delete", "set")] + [{"Check": {"Verb": "set", "Check": check}}]
+    for _ in range(2):  # a comparison that the start caused could hide the first
+        response = server.put("/v1/txn", steps)
+        assert response.status == 200, response.text
+        wait_for(lambda: server.get("/v1/catalog/service/web").json(), what="the service")
+
+
 def test_one_that_starts_anew_under_its_name_is_back_at_once(server, client):
     assert client.put("/v1/agent/service/register", {"Name": "web"}).status == 200
     before = node_id(client)

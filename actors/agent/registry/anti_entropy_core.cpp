@@ -52,7 +52,7 @@ void anti_entropy_core::on_catalog(bool read, std::size_t nodes, time_point now)
     return;
   }
   failures_ = 0;
-  full_due_ = now + staggered(options_.interval * anti_entropy_scale(nodes));
+  full_due_ = std::min(full_due_, now + staggered(options_.interval * anti_entropy_scale(nodes)));
   changed_ = true;
   changes_due_ = now;
   if (!watching_)
@@ -143,6 +143,7 @@ anti_entropy_duties anti_entropy_core::take_output(time_point now) {
     full_due_ = now;
   if (full_due_ <= now) {
     phase_ = phase::reading;
+    full_due_ = time_point::max();  // this read may miss a change that is reported while it runs
     duties.read_catalog = true;
   } else if ((changed_ && changes_due_ <= now) || denied_due_ <= now) {
     duties.retry_denied = denied_due_ <= now;

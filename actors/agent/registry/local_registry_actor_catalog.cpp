@@ -10,6 +10,7 @@
 #include "actors/runtime/freshness.hpp"
 #include "actors/runtime/own_request.hpp"
 #include "actors/telemetry/log.hpp"
+#include "messages/catalog/check_ids.hpp"
 #include "messages/error_reason.hpp"
 
 namespace troupe::actors {
@@ -31,6 +32,16 @@ bool reached_no_leader(errc code) {
 
 state_position origin_of(const m::QueryMeta& meta) {
   return {meta.cluster_id(), meta.generation(), meta.restored()};
+}
+
+// When the leader registered the node; 0 if it has not. A watch can miss the node's removal, but
+// this index differs afterwards.
+std::uint64_t join_index_of(const m::HealthChecks& catalog) {
+  for (const auto& check : catalog.checks()) {
+    if (check.check_id() == m::serf_health_id)
+      return check.create_index();
+  }
+  return 0;
 }
 
 void mark_all_unsynced(local_state& state) {
@@ -181,6 +192,7 @@ void local_registry_state::catalog_unread(const caf::error& why) {
 
 void local_registry_state::note_seen(const m::HealthChecks& catalog) {
   watched_digest_ = digest_of_checks(catalog);
+  seen_join_index_ = join_index_of(catalog);
   seen_checks_.clear();
   if (!state_->acls_enabled())
     return;
@@ -202,6 +214,7 @@ void local_registry_state::watch_catalog() {
             // A restored or replaced state may have other services, too.
             const bool is_another = origin_of(checks.meta()) != origin_;
             const bool is_news = is_another || orders_.has_new(checks) ||
+                                 join_index_of(checks) != seen_join_index_ ||
                                  !shows_checks(*state_, checks, seen_checks_);
             note_seen(checks);
             if (is_another)

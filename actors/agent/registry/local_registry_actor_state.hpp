@@ -312,6 +312,7 @@ class local_registry_state {
   bool sending_now_ = false;
   time_point reap_due_ = time_point::max();
   next_tick<m::RegistryTick> tick_;
+  std::uint64_t seen_join_index_ = 0;
   std::set<std::string> seen_checks_;   // with ACLs: those in the last answer of the catalog
   bool tokens_are_tested_ = false;      // everything was sent with the present tokens
   bool was_denied_ = false;             // so the servers have ACLs, whatever this agent was told

@@ -128,6 +128,16 @@ TEST_F(anti_entropy_test, compares_at_once_when_others_change_its_rows_or_server
   EXPECT_FALSE(core.take_output(now).watch_catalog) << "the comparison says from which index on";
 }
 
+TEST_F(anti_entropy_test, compares_again_after_a_change_that_was_reported_during_a_read) {
+  read_once();
+  ASSERT_TRUE(next().read_catalog);
+  core.on_watched(true, 1, now);
+  core.on_catalog(true, 1, now);
+  ASSERT_TRUE(core.take_output(now).read_catalog);
+  core.on_catalog(true, 1, now);
+  EXPECT_TRUE(core.take_output(now).send_changes);
+}
+
 TEST_F(anti_entropy_test, looks_again_when_a_change_does_not_fit_the_catalog) {
   read_once();
   core.on_local_change();
