@@ -35,7 +35,9 @@ def ca(tmp_path_factory):
 @pytest.fixture(scope="module")
 def node(faults, ca):
     ports = peering.own_ports(dns=free_port(), https=free_port(), grpc=free_port())
-    config = {"ports": ports, "tls": {"https": ca.sign()}, **METRICS}
+    # A rule must match only the request under test: an exception in a background actor is fatal.
+    pid_file = faults.file.with_name("only-in-agent-self")
+    config = {"ports": ports, "tls": {"https": ca.sign()}, "pid_file": str(pid_file), **METRICS}
     with contextlib.closing(agent(config=config, port=ports["http"], environment=faults.environment)) as started:
         started.datacenter = "dc1"
         register(wait_for_ca(started), "web", Tags=["poison"])
@@ -73,7 +75,7 @@ def is_internal_error(response):
         ("http", "thread=io call=set poison", "/v1/catalog/service/web?tag=poison&near=poison"),
         ("read", "thread=io call=parse poison", "/v1/catalog/node/host"),
         ("read", "thread=io call=parse poison", "/v1/catalog/service/web?consistent"),
-        ("read", "thread=caf call=set n1", "/v1/agent/self"),
+        ("read", "thread=caf call=set only-in-agent-self", "/v1/agent/self"),
     ],
 )
 def test_a_read_fails_alone(node, throwing, area, rule, path):
@@ -202,6 +204,13 @@ def test_a_peering_reconnects_and_catches_up(node, agents, throwing):
             wait_for(lambda before=before: agent_series(node, "runtime_exceptions")["peering"] > before, 30)
         path = f"/v1/health/service/{name}?peer={exporter.datacenter}"
         wait_for(lambda at=importer, path=path: at.get(path).json(), 60, what="the import")
+
+    # The change ends the session, and the scan for the mesh index ends the next one.
+    before = agent_series(node, "runtime_exceptions")["peering"]
+    with throwing("peering", "thread=io call=parse changed-tag"):
+        register(node, name, Tags=["changed-tag"])
+        wait_for(lambda: agent_series(node, "runtime_exceptions")["peering"] >= before + 2, 60, what="the second failure")
+    wait_for(lambda: "changed-tag" in other.get(path).text, 60, what="the change")
 
 
 def test_a_proxy_connection_leaves_no_bytes_to_the_next(node, tmp_path):

@@ -5,6 +5,7 @@
 #include <vector>
 
 #include "actors/peering/sync/peer_replication.hpp"
+#include "actors/runtime/isolation.hpp"
 #include "actors/runtime/outside.hpp"
 #include "storage/ca/tables.hpp"
 #include "storage/catalog/tables.hpp"
@@ -50,7 +51,21 @@ class session_group : public std::enable_shared_from_this<session_group> {
   void remove(const std::shared_ptr<peer_replication>& member) { std::erase(members_, member); }
 
  private:
+  // The index may have missed a change. Peers reconnect, and wait for a new one.
+  void start_over(const std::string& reason) {
+    mesh_ = {};
+    mesh_.touch_all();
+    is_indexed_ = false;
+    for (const auto& member : members_)
+      member->fail(reason);
+  }
+
   void on_change(const m::ChangeSet& change) {
+    if (!completes(fault_area::peering, "reading a change", [&] { queue_change(change); }))
+      start_over("internal error");
+  }
+
+  void queue_change(const m::ChangeSet& change) {
     static const std::string of_services = storage::topics::service("");
     catalog_changes changes;
     changes.everything = change.everything();
@@ -107,7 +122,13 @@ class session_group : public std::enable_shared_from_this<session_group> {
   }
 
   bool update_index(const storage::read_transaction& txn) {
-    const auto changes = mesh_.advance(txn, keys_per_turn);
+    mesh_changes changes;
+    const auto read = [&] { changes = mesh_.advance(txn, keys_per_turn); };
+    if (!completes(fault_area::peering, "indexing the catalog", read) || txn.failed()) {
+      start_over(txn.failed() ? "failed to read the catalog: " + txn.failed()->detail
+                              : "internal error");
+      return false;
+    }
     for (const auto& member : members_)
       member->exports().changed(changes, steady_now());
     is_indexed_ = is_indexed_ || mesh_.is_current();
