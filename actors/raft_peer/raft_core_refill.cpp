@@ -56,6 +56,8 @@ bool raft_core::contradicts_committed(const messages::RaftMessage& message) cons
 
 // Of a leader of the present term, which knows how much this server has acknowledged to it.
 void raft_core::note_loss(log_index acknowledged) {
+  // The leader is one, though it may first send a configuration in which this server votes alone.
+  options_.had_other_voters = true;
   // A server that is new cannot be told from one whose disk is: being filled does neither harm. Who
   // has voted to begin a datacenter has lost nothing.
   const bool is_blank = log_.last().index.value == 0 && !hard_state_.has_first_servers();

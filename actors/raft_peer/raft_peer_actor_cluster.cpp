@@ -84,11 +84,12 @@ void raft_peer_state::update_identity() {
   // Until something is committed, a crash must leave a server that can still bootstrap. The
   // configurations that a server replays while it is refilled are out of date.
   const auto& servers = core_->configuration().servers();
-  if (committed_.value == 0 || servers.empty() || core_->is_refilling())
+  if (committed_.value == 0 || servers.empty())
     return;
-  identity.has_other_voters = std::ranges::any_of(servers, [this](const m::RaftServer& one) {
+  const auto is_other_voter = [this](const m::RaftServer& one) {
     return !one.non_voter() && one.id() != needs_->options.self.value;
-  });
+  };
+  identity.has_other_voters = core_->is_refilling() || std::ranges::any_of(servers, is_other_voter);
   save_identity();
 }
 

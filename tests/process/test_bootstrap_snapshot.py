@@ -10,7 +10,7 @@ from test_releases import RELEASES
 from support.access import ask, run
 from support.agent import agent, wait_for
 from support.datacenter import voters
-from support.recovery import cluster_id
+from support.recovery import cluster_id, current_index
 from support.sealed import logs, sealed_datacenter
 from support.sealed import run as offline
 from support.sites import site, wan_address
@@ -79,7 +79,9 @@ def test_three_servers_serve_nothing_until_they_agree_on_a_snapshot(agents, save
     importer.kill()
     shutil.rmtree(importer.data_dir)
     importer.start(wait=False)
-    wait_for(lambda: importer.get("/v1/kv/new?raw&stale").text == "2", seconds=60, what="the cluster's data on the wiped server")
+    # It is first sent the snapshot, in which it is the only voter.
+    wait_for(lambda: current_index(importer) == current_index(odd), seconds=60, what="the cluster's log on the wiped server")
+    wait_for(lambda: importer.get("/v1/kv/new?raw&stale").text == "2", what="the cluster's data")
     assert importer.log_text().count("importing the snapshot") == 1
 
 

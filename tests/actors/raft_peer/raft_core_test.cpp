@@ -510,6 +510,32 @@ TEST(raft_core, a_configuration_that_cannot_be_read_or_lets_nobody_vote_is_not_a
   EXPECT_EQ(one.core->ignored().malformed, 2u);
 }
 
+TEST(raft_core, a_wiped_founder_does_not_lead_on_the_configuration_that_it_is_sent_first) {
+  storage::memory_raft_log disk;
+  prng random{1};
+  raft_options options;
+  options.self = {"a"};
+  const time_point now{std::chrono::seconds{50}};
+  raft_core core{options, {}, disk, random, now};
+  RaftMessage message;
+  message.set_from("b");
+  message.set_to("a");
+  auto& request = *message.mutable_append_entries();
+  request.set_term(2);
+  request.set_leader_commit(9);
+  auto& entry = *request.add_entries() = entry_at(1, 1);
+  entry.set_kind(LogEntry::CONFIGURATION);
+  entry.set_data(named({"a"}).SerializeAsString());
+  core.receive(message, now);
+  const auto output = core.take_output(now);
+  disk.append(output.appended, output.hard_state);
+  core.on_persisted(output.number, now);
+  ASSERT_TRUE(core.is_only_voter());
+  EXPECT_TRUE(core.is_refilling());
+  core.tick(now + std::chrono::minutes{1});
+  EXPECT_EQ(core.status().role, role_name::follower);
+}
+
 class raft_transcript : public testing::TestWithParam<const char*> {};
 
 TEST_P(raft_transcript, is_followed) {
