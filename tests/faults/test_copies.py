@@ -108,6 +108,28 @@ def test_a_copy_that_reaches_all_but_its_original_stops(start_datacenter):
 
 
 @pytest.mark.safety
+def test_a_voter_that_only_gossip_misses_keeps_its_place_against_a_recovered_copy(start_datacenter):
+    originals, copies = three_copies(start_datacenter)
+    leader_address = retry(originals, "GET", "/v1/status/leader").json().partition(":")[0]
+    index = 1 if originals[0].address == leader_address else 0
+    original, copy, others = originals[index], copies[index], originals[:index] + originals[index + 1 :]
+    data = copy.disk / "data"
+    (data / "raft/peers.json").write_text(json.dumps([{"id": (data / "node-id").read_text(), "address": f"{copy.address}:8300"}]))
+
+    def member_at(server):
+        return next((row["Addr"], row["Status"]) for row in server.get("/v1/agent/members").json() if row["Name"] == original.name)
+
+    with dropping(original, "th dport 8301"), dropping(original, "th sport 8301"), dropping(copy, f"ip saddr {original.address}"):
+        wait_for(lambda: all(member_at(each) == (original.address, 4) for each in others), 60, what="the false failure")
+        copy.start()
+        wait_for(lambda: all(member_at(each) == (copy.address, 1) for each in others), 60, what="the copy in gossip")
+        for server in others:
+            problem(Api(server, 15), "cluster_conflict")
+        assert voters_at(others[0]) == {each.address for each in originals} and not original.died()
+        copy.kill()
+
+
+@pytest.mark.safety
 def test_a_server_that_was_recovered_on_another_host_outlives_the_return_of_the_former_site(start_datacenter):
     former, (recovered, *_) = three_copies(start_datacenter)
     for server in former:

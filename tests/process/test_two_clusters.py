@@ -94,7 +94,8 @@ def test_a_recovered_copy_takes_nothing_even_in_a_later_outage(agents, tmp_path)
 
 @pytest.mark.parametrize("name", ["s1", "copy"])
 def test_a_recovered_copy_with_the_id_of_a_voter_does_not_displace_it(agents, tmp_path, name):
-    three = three_servers(agents)
+    # With fast gossip, a short stall would free the name. faults/test_copies.py has that case.
+    three = three_servers(agents, gossip_lan={} if name == "s1" else FAST_GOSSIP)
     source = three.servers["s1"]
     data = stop_and_copy(source, tmp_path)
     source.start()

@@ -135,8 +135,11 @@ class server_keeper_state {
       one.set_port(m::parse_port(*parts.port).value_or(0));
     }
     const auto text = known.SerializeAsString();
-    if (std::exchange(told_of_raft_, text) != text)
-      needs_.tell_links(known);
+    if (std::exchange(told_of_raft_, text) == text)
+      return;
+    needs_.tell_links(known);
+    members_.set_configuration(servers);
+    needs_.tell_links(members_.known("lan"));
   }
 
   // -- a fresh datacenter --------------------------------------------------------
@@ -258,6 +261,12 @@ class server_keeper_state {
     add_if_fit(*change, own);
   }
 
+  bool is_current(const m::RaftServer& server) const {
+    const auto member = members_.by_id().find(server.id());
+    return member != members_.by_id().end() &&
+           member->second.as_raft_server().address() == server.address();
+  }
+
   void add_if_fit(const server_change& change, const m::RaftStatus& leader) {
     const m::history_id own{leader.cluster_id(), leader.generation()};
     const auto log = report_of(leader.state()).log;
@@ -275,6 +284,8 @@ class server_keeper_state {
     self_->request(*peer, candidate_timeout, as_this_node<m::RaftStatusQuery>())
         .then(
             [this, change, own, log, is_member, skip](const m::RaftStatus& theirs) {
+              if (!is_current(change.server))  // the response may be another process's
+                return skip();
               const bool has_other_leader =
                   !theirs.leader_id().empty() && theirs.leader_id() != needs_.self &&
                   std::chrono::milliseconds(theirs.last_contact_ms()) <= m::limits::outdated_after;

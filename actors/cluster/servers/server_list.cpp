@@ -1,5 +1,6 @@
 #include "actors/cluster/servers/server_list.hpp"
 
+#include <tuple>
 #include <utility>
 
 #include "messages/cluster/consul_member.hpp"
@@ -63,6 +64,14 @@ bool server_list::take(const MemberEvent& event) {
   return changed;
 }
 
+void server_list::set_configuration(const messages::RaftConfiguration& configuration) {
+  configured_addresses_.clear();
+  for (const auto& server : configuration.servers()) {
+    configured_addresses_[server.id()] = server.address();
+    choose_name(server.id());
+  }
+}
+
 void server_list::take_present(const server_member& server) {
   auto& known = names_[server.node];
   const auto before = std::exchange(known.server, server);
@@ -88,8 +97,11 @@ void server_list::take_absent(const server_member& server) {
 }
 
 bool server_list::choose_name(const std::string& id) {
-  const auto rank = [](const named& one) {
-    return std::pair(one.server.is_alive, one.alive_since);
+  const auto configured = configured_addresses_.find(id);
+  const auto rank = [&](const named& one) {
+    const bool is_configured = configured != configured_addresses_.end() &&
+                               configured->second == one.server.as_raft_server().address();
+    return std::tuple(one.server.is_alive, is_configured, one.alive_since);
   };
   const named* chosen = nullptr;
   for (const auto& [name, one] : names_) {

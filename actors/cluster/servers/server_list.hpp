@@ -44,6 +44,8 @@ class server_list {
 
   // True: something may have changed.
   bool take(const messages::MemberEvent& event);
+  // Of two live members with one ID, the one at the address in this configuration counts.
+  void set_configuration(const messages::RaftConfiguration& configuration);
   const std::map<std::string, server_member>& by_id() const { return servers_; }
   // Those whose members left or were forgotten, until they are servers again or forget() is called.
   const std::map<std::string, server_member>& gone() const { return gone_; }
@@ -66,6 +68,7 @@ class server_list {
   std::map<std::string, named> names_;
   std::uint64_t came_alive_ = 0;
   // By id.
+  std::map<std::string, std::string> configured_addresses_;
   std::map<std::string, server_member> servers_;
   std::map<std::string, server_member> gone_;
 };

@@ -11,6 +11,7 @@
 #include "actors/rpc/transport/consul_peers.hpp"
 #include "actors/rpc/transport/failures.hpp"
 #include "actors/rpc/transport/link_failure.hpp"
+#include "actors/rpc/transport/link_porter_actor.hpp"
 #include "actors/rpc/transport/peer_standing.hpp"
 #include "actors/rpc/transport/raft_front.hpp"
 #include "actors/rpc/transport/request_class.hpp"
@@ -311,6 +312,17 @@ std::optional<peer_link::held_request> peer_link::finish(request_ticket ticket) 
 void peer_link::scale_timing() {
   if (needs_.options.pool_members)
     core_.set_options(scaled_for_pool(needs_.options.core, needs_.options.pool_members()));
+}
+
+void peer_link::move_to(const m::KnownServer& server) {
+  const auto former = std::exchange(needs_.server, server);
+  // A leader checks a server at a new address over this link, so the former one must not respond.
+  // Other links keep a working connection, since closing it would fail writes.
+  if (!needs_.own.process().ends_with(raft_suffix) ||
+      (former.address() == server.address() && former.port() == server.port()))
+    return;
+  lose("the server's address has changed");
+  end_backoff();
 }
 
 void peer_link::end_backoff() {

@@ -95,7 +95,7 @@ class peer_link : public io_actor<untyped_actor>, public server_connection {
   const char* name() const override { return "peer_link"; }
   void on_exit() override;
 
-  void move_to(const m::KnownServer& server) override { needs_.server = server; }
+  void move_to(const m::KnownServer& server) override;
   void end_backoff() override;
   void close() override;
   m::LinkStatus status() const override;

@@ -107,6 +107,22 @@ TEST_F(server_changes, renames_a_server_and_leaves_it_its_vote) {
   EXPECT_FALSE(next());
 }
 
+TEST_F(server_changes, moves_an_id_to_another_member_only_while_the_configured_one_is_down) {
+  const auto original = some_server("b", 2);
+  auto copy = some_server("b", 9);
+  copy.set_name("copy");
+  members_.take(event(MemberEvent::JOINED, {copy}));
+  members_.set_configuration(now_);
+  EXPECT_FALSE(next());
+  members_.take(event(MemberEvent::FAILED, {original}));
+  EXPECT_EQ(next().value().server.node(), "copy");
+  members_.take(event(MemberEvent::JOINED, {original}));
+  for (const auto kind : {MemberEvent::FAILED, MemberEvent::JOINED, MemberEvent::LEFT}) {
+    members_.take(event(kind, {copy}));
+    EXPECT_FALSE(next());
+  }
+}
+
 TEST_F(server_changes, removes_the_old_id_of_a_wiped_server_before_it_adds_the_new_one) {
   auto wiped = some_server("b", 2);
   (*wiped.mutable_tags())["id"] = "id-new";
