@@ -11,8 +11,11 @@ import pytest
 
 from faults.cluster import LOCKED, line
 from faults.test_peering import call, side
+from support import dns
 from support.access import ROOT
 from support.agent import BINARY, wait_for
+from support.faulty_calls import METRICS
+from support.limits import counting
 
 INPUT_CHAIN = "add table ip host; add chain ip host in { type filter hook input priority 0; }"
 
@@ -146,8 +149,9 @@ def test_writes_in_flight_outlast_a_stall_of_their_server(start_datacenter):
     wait_for(lambda: not rpc_peers(server) & before, every=0.1, what="the end of the stalled connection")
 
 
-def test_requests_to_a_stalled_datacenter_wait_but_a_failover_does_not(start_datacenter):
+def test_requests_to_a_stalled_datacenter_wait_but_a_failover_or_dns_does_not(start_datacenter):
     common = {"servers": 1, "clients": 0, "is_sealed": False, "acl": {"enabled": False}, "performance": {"rpc_hold_timeout": "30s"}}
+    common |= {"ports": {"dns": 8600}, "dns_config": {"allow_stale": False}, **METRICS}
     here, there = start_datacenter(net="10.77.1", **common), start_datacenter(datacenter="dc2", net="10.77.2", **common)
     (local,), (remote,) = here.nodes, there.nodes
     call(local, "POST", "query", {"Name": "q", "Service": {"Service": "web", "Failover": {"Datacenters": ["dc2"]}}})
@@ -159,6 +163,9 @@ def test_requests_to_a_stalled_datacenter_wait_but_a_failover_does_not(start_dat
         waiting = [pool.submit(local.put, "/v1/kv/new?dc=dc2&cas=0", 1, 30)]
         waiting += [pool.submit(local.get, f"/v1/kv/key?dc=dc2&raw{mode}", 30) for mode in ("", "&stale")]
         assert local.get("/v1/query/q/execute").json()["Failovers"] == 1
+        with counting(local) as limits_reached, local.network.entered():
+            assert dns.resolve(8600, "consul.service.dc2.consul").code == dns.SERVFAIL
+        assert "dns_answer_timeout" not in limits_reached
         assert not concurrent.futures.wait(waiting, timeout=2).done
         remote.go_on()
         assert [each.result().text for each in waiting] == ["true", "1", "1"]
