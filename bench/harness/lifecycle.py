@@ -4,7 +4,7 @@ import contextlib
 import signal
 import time
 
-from .agents import memory_bytes, wait_for
+from .agents import Agent, memory_bytes, wait_for
 from .measuring import Figures, Round
 from .repeated import KEY, wrk
 
@@ -34,6 +34,10 @@ def restart(turn: Round) -> Figures:
     return {"latency_ms": ms_since(turn.target.started)}
 
 
+def applied_index(server: Agent) -> int:
+    return int(server.json("/v1/agent/self")["Stats"]["raft"]["applied_index"])
+
+
 def failover(turn: Round) -> Figures:
     """From SIGKILL of the leader to the next write that the target accepts."""
     leader = turn.cluster.leader()
@@ -44,9 +48,8 @@ def failover(turn: Round) -> Figures:
     leader.start()
     # The first server has no address to join.
     wait_for(lambda: leader.request(f"/v1/agent/join/{turn.target.address('serf_lan')}", b"") is not None, "the server to rejoin")
-    marker = str(began).encode()
-    turn.cluster.leader().request("/v1/kv/failover", marker)
-    wait_for(lambda: leader.request("/v1/kv/failover?stale&raw") == marker, "the server to catch up")
+    index = applied_index(turn.cluster.leader())  # a stale read would be forwarded
+    wait_for(lambda: applied_index(leader) >= index, "the server to catch up")
     return {"latency_ms": took}
 
 

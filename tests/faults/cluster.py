@@ -13,6 +13,7 @@ import sys
 from support.access import ROOT
 from support.agent import BINARY, QUICK_STOP, STOP_SIGNAL, answer, pause, wait_for
 from support.process_owner import end_processes
+from support.recovery import wait_for_own_state
 
 from faults import namespaces
 from faults.privileges import require_tun
@@ -316,8 +317,8 @@ class datacenter:
             paths = ("/v1/kv/?recurse&stale", "/v1/catalog/nodes?stale", "/v1/health/state/any?stale")
             return [[each.get(path).body for path in paths] for each in self.servers]
 
-        wait_for(lambda: (lambda all_: all(each == all_[0] for each in all_))(copies()), seconds=seconds, every=0.2,
-                 what="the same data on every server")
+        for server in self.servers:
+            wait_for_own_state(server, lambda: len(set(map(tuple, copies()))) == 1, seconds, "the same data on every server")
 
     def close(self):
         for each in self.nodes:

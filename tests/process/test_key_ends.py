@@ -6,6 +6,7 @@ import time
 
 from support.access import run
 from support.agent import wait_for
+from support.recovery import wait_for_own_state
 from support.sanitizers import TIMEOUT_FACTOR
 from support.sites import site
 
@@ -99,7 +100,7 @@ def test_a_new_leader_ends_what_waits_for_its_end(agents):
         wait_for(lambda each=each: each.get("/v1/kv/lease/?keys").json() == ["lease/renewed"], seconds=20, what="the ends")
     assert time.time() >= end_of(before)
     first.start(wait=False)
-    wait_for(lambda: first.get("/v1/kv/lease/?keys&stale").json() == ["lease/renewed"], seconds=20, what="the same at the first one")
+    wait_for_own_state(first, lambda: first.get("/v1/kv/lease/?keys&stale").json() == ["lease/renewed"], seconds=20)
 
 
 def test_the_commands_show_write_and_take_along_an_end(agents):

@@ -9,6 +9,7 @@ import pytest
 
 from support.agent import BINARY, wait_for
 from support.datacenter import datacenter, peers, voters
+from support.recovery import wait_for_own_state
 from support.sites import site
 
 CONFIGURATION = "/v1/operator/autopilot/configuration"
@@ -130,7 +131,7 @@ def test_a_dead_server_is_removed_and_comes_back_when_it_is_started_again(three)
     assert three.client.put("/v1/kv/while-away", "x").text == "true"
     three.servers[dead].start()
     wait_for(lambda: voters(three.client) == ["s1", "s2", "s3"], seconds=30, what="its vote")
-    wait_for(lambda: three.servers[dead].get("/v1/kv/while-away?stale&raw").text == "x", what="what it missed")
+    wait_for_own_state(three.servers[dead], lambda: three.servers[dead].get("/v1/kv/while-away?stale&raw").text == "x", what="what it missed")
 
 
 @pytest.mark.safety
@@ -145,7 +146,7 @@ def test_a_server_that_lost_its_disk_is_filled_again_and_votes_again(three):
     server.kill()
     shutil.rmtree(server.data_dir)
     server.start()
-    wait_for(lambda: server.get("/v1/kv/before/49?stale&raw").text == "x", seconds=20, what="what it had lost")
+    wait_for_own_state(server, lambda: server.get("/v1/kv/before/49?stale&raw").text == "x", seconds=20, what="what it had lost")
     # From here on nothing is written without it.
     other = next(name for name in three.servers if name not in (lost, three.leader()))
     three.servers[other].kill()
@@ -173,7 +174,7 @@ def test_a_renamed_server_keeps_its_vote_and_its_old_name_is_forgotten(three):
     wait_for(lambda: dead not in peers(three.client), seconds=30, what="the removal")
     assert "renamed" in voters(three.client)
     assert three.client.put("/v1/kv/after", "x").text == "true"
-    wait_for(lambda: server.get("/v1/kv/after?stale&raw").text == "x", what="the write at the renamed server")
+    wait_for_own_state(server, lambda: server.get("/v1/kv/after?stale&raw").text == "x", what="the write at the renamed server")
     assert old not in [node["Node"] for node in three.client.get("/v1/catalog/nodes").json()]
 
 
@@ -226,7 +227,7 @@ def test_a_replica_answers_stale_reads_and_has_no_vote(three):
     assert peers(three.client)["r1"]["Voter"] is False
     assert voters(three.client) == ["s1", "s2", "s3"]
     assert three.client.put("/v1/kv/k", "v").text == "true"
-    wait_for(lambda: replica.get("/v1/kv/k?stale&raw").text == "v", what="the entry at the replica")
+    wait_for_own_state(replica, lambda: replica.get("/v1/kv/k?stale&raw").text == "v", what="the entry at the replica")
     assert peers(replica, "?stale").keys() == {"s1", "s2", "s3", "r1"}
 
     def judged():

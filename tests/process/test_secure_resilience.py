@@ -7,6 +7,7 @@ import pytest
 
 from support.agent import BINARY, wait_for
 from support.ports import free_port
+from support.recovery import wait_for_own_state
 from support.sealed import logs, own_address, restart, run, sealed_datacenter
 
 MARKER = "troupe.secure.bootstrap"
@@ -43,7 +44,7 @@ def test_the_first_server_is_no_single_point_of_failure(agents, tmp_path):
     assert dc.token in (tmp_path / "first" / "troupe.secure.hcl.old").read_text()
     assert dc.put(second, "/v1/kv/kept", "yes").status == 200
     dc.first.start(wait=False)
-    wait_for(lambda: dc.get(dc.first, "/v1/kv/kept?raw&stale").text == "yes", 90, what="the cluster's data on the wiped server")
+    wait_for_own_state(dc.first, lambda: dc.get(dc.first, "/v1/kv/kept?raw&stale").text == "yes", 90, headers=dc.headers)
 
 
 def test_a_first_server_that_lost_only_its_log_rejoins(agents, tmp_path):
@@ -55,7 +56,7 @@ def test_a_first_server_that_lost_only_its_log_rejoins(agents, tmp_path):
     for name in ("log", "state", "serf"):
         shutil.rmtree(dc.first.data_dir / name)
     dc.first.start(wait=False)
-    wait_for(lambda: dc.get(dc.first, "/v1/kv/kept?raw&stale").text == "yes", 90, what="the cluster's data")
+    wait_for_own_state(dc.first, lambda: dc.get(dc.first, "/v1/kv/kept?raw&stale").text == "yes", 90, headers=dc.headers)
     assert dc.get(dc.first, "/v1/agent/self").json()["DebugConfig"]["Bootstrap"] is False
 
 

@@ -16,6 +16,7 @@ import pytest
 
 from support.agent import BINARY, wait_for
 from support.aws import isolated_aws  # noqa: F401
+from support.recovery import wait_for_own_state
 from support.s3_store import KEY_ID, REGION, SECRET, s3_store
 from support.sites import site
 
@@ -151,7 +152,7 @@ def test_a_server_that_was_down_has_the_restored_state_when_it_is_back(three, tm
     restore(up, tmp_path / "saved")
     put(up, "after", "1")
     down.start()
-    wait_for(lambda: value(down, "after", "&stale") == "1", seconds=30, what="the log")
+    wait_for_own_state(down, lambda: value(down, "after", "&stale") == "1", seconds=30, what="the log")
     assert value(down, "k", "&stale") == "saved"
 
 
@@ -286,7 +287,7 @@ def test_a_leader_that_is_killed_in_the_middle_only_holds_a_restore_up(three, tm
     assert outcome == [(0, "Restored snapshot\n")]
     assert value(client, "k") == "saved"
     lead.start()
-    wait_for(lambda: value(lead, "k", "&stale") == "saved", seconds=30, what="the state on who led")
+    wait_for_own_state(lead, lambda: value(lead, "k", "&stale") == "saved", seconds=30, what="the state on who led")
 
 
 @pytest.mark.safety
@@ -316,7 +317,7 @@ def test_the_agent_that_restores_is_killed_and_the_state_stays(three, tmp_path):
 def test_without_a_leader_only_a_stale_snapshot_is_saved(three, tmp_path):
     put(three.servers[0], "k", "saved")
     last = three.servers[2]
-    wait_for(lambda: value(last, "k", "&stale") == "saved", what="the log")
+    wait_for_own_state(last, lambda: value(last, "k", "&stale") == "saved", what="the log")
     for each in three.servers[:2]:
         each.kill()
     wait_for(lambda: last.get("/v1/status/leader").text == '""', what="the end of the leadership")

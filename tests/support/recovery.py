@@ -37,18 +37,22 @@ def read_keys(agent, mode="consistent"):
     return {row["Key"]: base64.b64decode(row["Value"]).decode("latin-1") for row in (answer.json() if answer.status == 200 else [])}
 
 
-def wait_for_keys(server, expected):
-    """In this server's own state. A stale read alone does not show that: a server forwards it until it has caught up."""
+def wait_for_own_state(server, stale_read, seconds=40, what="the data", **request):
+    """Until `stale_read()` holds in this server's own state. Alone it does not show that: a lagging server forwards reads."""
 
     def has_caught_up():
-        index = server.get("/v1/kv/data/?keys&consistent").headers.get("x-consul-index")
-        raft = server.get("/v1/agent/self").json()["Stats"]["raft"]
-        return index and raft["last_log_term"] == raft["term"] and int(raft["applied_index"]) >= int(index)
+        index = server.get("/v1/kv/?keys&separator=/&consistent", **request).headers.get("x-consul-index")
+        own = server.get("/v1/agent/self", **request)
+        if not index or own.status != 200:
+            return False
+        raft = own.json()["Stats"]["raft"]
+        return raft["last_log_term"] == raft["term"] and int(raft["applied_index"]) >= int(index)
 
-    def has_keys():
-        return read_keys(server, "stale") == expected
+    wait_for(lambda: stale_read() and has_caught_up() and stale_read(), seconds, what=what)
 
-    wait_for(lambda: has_keys() and has_caught_up() and has_keys(), seconds=40, what="all keys")
+
+def wait_for_keys(server, expected):
+    wait_for_own_state(server, lambda: read_keys(server, "stale") == expected, what="all keys")
 
 
 def wait_until_healthy(agent, servers=3):
