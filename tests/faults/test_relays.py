@@ -13,7 +13,8 @@ from support.agent import wait_for
 
 
 def check_requests(node, session, key):
-    assert node.put(f"/v1/session/renew/{session}", None, 15).status == 200
+    renewed = node.put(f"/v1/session/renew/{session}", None, 15)
+    assert renewed.status == 200, renewed.text
     assert [node.put(f"/v1/kv/{key}/{n}?acquire={session}", n, 15).text for n in range(5)] == ["true"] * 5
     assert node.put(f"/v1/kv/{key}?cas=0", 1, 15).text == "true"
     assert node.get(f"/v1/kv/{key}?raw&consistent", 15).text == "1"

@@ -80,8 +80,11 @@ std::optional<next_stop> next_server::any_server(time_point now) {
   if (!router) {
     auto ids = others_.ids();
     const auto has_failed = [&](const std::string& each) { return is_avoided(each, now); };
+    const auto failed_until = [&](const std::string& each) { return avoided_until_.at(each); };
     if (!std::ranges::all_of(ids, has_failed))
       std::erase_if(ids, has_failed);
+    else if (!ids.empty())  // in turn, or draws could miss the one that is back until the timeout
+      ids = {*std::ranges::min_element(ids, {}, failed_until)};
     id = choice_.draw(std::move(ids), now);
     router = others_.find(id);
   }

@@ -12,6 +12,7 @@
 #include <gtest/gtest.h>
 
 #include "actors/kv_shard/requests.hpp"
+#include "actors/rpc/router/next_server.hpp"
 #include "actors/rpc/router/router_actor.hpp"
 #include "actors/runtime/cancelled.hpp"
 #include "actors/runtime/errors.hpp"
@@ -153,6 +154,22 @@ TEST_F(returning_server, takes_over_a_relayed_read_that_the_own_state_cannot_ser
   leads_.set_behind(true);
   watch("dc2");
   EXPECT_EQ(outcome_after_recovery(), "served");
+}
+
+TEST(next_server, tries_servers_in_turn_when_all_have_failed) {
+  const std::vector<std::string> ids{"b", "c", "a"};
+  router::other_servers others;
+  others.ids = [&] { return std::vector(ids); };
+  others.find = [](const std::string&) { return std::optional(router_actor()); };
+  router::next_server servers(others, nullptr, true, 1);
+  router::next_server::time_point now;
+  for (const auto& id : ids)
+    servers.set_avoided(id, true, now += std::chrono::seconds{1});
+  for (std::size_t attempt = 0; attempt < 30; ++attempt) {
+    const auto id = servers.find(false, true, now)->id;
+    ASSERT_EQ(id, ids[attempt % ids.size()]);
+    servers.set_avoided(id, true, now += std::chrono::seconds{1});
+  }
 }
 
 }  // namespace
