@@ -389,6 +389,7 @@ class raft_core {
   time_point withhold_votes_until_;  // a leader may count on an echo given before a restart
   configuration_history servers_;
   bool is_bootstrapped_ = false;  // servers_ are those that bootstrap() was given
+  bool had_other_voters_ = options_.had_other_voters;
   std::optional<reception> receiving_;
   messages::InstallSnapshot installing_request_;  // its last piece without the data: to be answered
   reception_number last_reception_{};

@@ -14,7 +14,7 @@ using messages::log_index;
 
 bool raft_core::may_vote_or_stand() const {
   // What the only voter lacks, nobody has.
-  return !hard_state_.refilling() || (is_only_voter() && !options_.had_other_voters) ||
+  return !hard_state_.refilling() || (is_only_voter() && !had_other_voters_) ||
          is_seeded(seeded_fault::votes_while_it_is_refilled);
 }
 
@@ -57,7 +57,7 @@ bool raft_core::contradicts_committed(const messages::RaftMessage& message) cons
 // Of a leader of the present term, which knows how much this server has acknowledged to it.
 void raft_core::note_loss(log_index acknowledged) {
   // The leader is one, though it may first send a configuration in which this server votes alone.
-  options_.had_other_voters = true;
+  had_other_voters_ = true;
   // A server that is new cannot be told from one whose disk is: being filled does neither harm. Who
   // has voted to begin a datacenter has lost nothing.
   const bool is_blank = log_.last().index.value == 0 && !hard_state_.has_first_servers();

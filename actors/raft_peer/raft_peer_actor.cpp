@@ -147,9 +147,11 @@ void raft_peer_state::on_raft_message(const m::RaftMessage& message) {
   core_->receive(message, at);
   if (const auto& sent = message.append_entries();
       message.has_append_entries() && sent.term() == core_->status().term.value) {
+    // A new leader knows what is committed only once an entry of its own term is.
+    const auto commit_term = core_->log().term_at({sent.leader_commit()});
     if (is_leader_unreachable_)
       probe_leader(message.from());
-    else
+    else if (!commit_term || commit_term->value == sent.term())
       age_.observe_message({sent.term()}, {sent.leader_commit()}, sent.sent_at_ns(), now());
     lag_.observe({sent.leader_commit()}, applied_, now());
     needs_->shared->set_behind(lag_.is_behind());

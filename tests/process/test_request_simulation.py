@@ -23,5 +23,10 @@ def test_requests_keep_their_invariants_under_faults(first):
     simulate(first, 16)
 
 
+@pytest.mark.parametrize("seed", [760049, 760502])
+def test_reads_leave_a_follower_whose_disk_stalled_before_an_election(seed):
+    simulate(seed, 1)
+
+
 def test_a_seed_repeats_its_run():
     assert simulate(2, 3).splitlines()[1:] == simulate(3, 2).splitlines()

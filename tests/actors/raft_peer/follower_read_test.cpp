@@ -16,6 +16,7 @@
 
 #include "actors/raft_peer/raft_group.hpp"
 #include "actors/runtime/errors.hpp"
+#include "actors/runtime/seen_state.hpp"
 #include "messages/command.pb.h"
 #include "tests/support/played_actor.hpp"
 #include "tests/support/temporary_directory.hpp"
@@ -67,7 +68,7 @@ class follower_read : public testing::Test {
   }
 
   // The leader has committed this entry. An equal value changes nothing in the state.
-  void set_a(std::uint64_t index, const std::string& value) {
+  void set_a(std::uint64_t index, const std::string& value, std::uint64_t term = 1) {
     m::Command command;
     command.mutable_kv()->mutable_entry()->set_key("a");
     command.mutable_kv()->mutable_entry()->set_value(value);
@@ -75,13 +76,13 @@ class follower_read : public testing::Test {
     message.set_from("s2");
     message.set_to("s1");
     auto& append = *message.mutable_append_entries();
-    append.set_term(1);
+    append.set_term(leaders_term);
     append.set_prev_log_index(index - 1);
     append.set_prev_log_term(index == 1 ? 0 : 1);
     append.set_leader_commit(index);
     auto& entry = *append.add_entries();
     entry.set_index(index);
-    entry.set_term(1);
+    entry.set_term(term);
     entry.set_data(command.SerializeAsString());
     caf::anon_send(group_.peer, message);
   }
@@ -96,6 +97,7 @@ class follower_read : public testing::Test {
   }
 
   std::atomic<std::uint64_t> leaders_index{1};
+  std::uint64_t leaders_term = 1;
   leadership leads;
 
  private:
@@ -119,6 +121,18 @@ TEST_F(follower_read, is_answered_once_the_index_is_applied_here_though_it_chang
   ASSERT_TRUE(answer) << answer.error().detail;
   EXPECT_EQ(answer->index(), 2U);
   EXPECT_EQ(leads.applied_index(), 2U);
+}
+
+TEST_F(follower_read, state_is_current_only_once_the_leader_has_committed_in_its_own_term) {
+  leaders_term = 2;
+  set_a(1, "1");
+  ASSERT_TRUE(read_index() && read_index());  // the state's age is published after the first
+  EXPECT_TRUE(is_outdated(leads));
+  const auto before = leads.last_contact();
+  leaders_index = 2;
+  set_a(2, "2", 2);
+  ASSERT_TRUE(read_index() && read_index());
+  EXPECT_LT(leads.last_contact(), before);
 }
 
 TEST_F(follower_read, is_given_up_if_the_index_is_never_applied) {
