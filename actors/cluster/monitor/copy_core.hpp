@@ -33,15 +33,15 @@ class copy_core {
 
  private:
   std::string address_elsewhere(const server_survey& survey) const;
+  std::string configured_address(const server_survey& survey) const;
 
   std::string address_;
   std::string former_;
-  bool is_moving_;  // its own Raft configuration has another address for it
+  bool is_moving_;  // the Raft configuration has another address for it
   bool probes_former_ = false;
   int first_servers_ = 0;
   bool was_live_ = false;
   bool is_taken_ = false;
-  bool needs_second_probe_ = false;
   bool has_found_id_ = false;
 };
 

@@ -1,8 +1,8 @@
 // The servers of one datacenter as its gossip pool shows them. Pure.
 //
 // The pool knows members by name, everybody else servers by id. A server that was renamed is in the
-// pool under its old name too, which fails and is forgotten while the server lives: the name that
-// came alive last speaks for the server, and what becomes of its other names is no news of it.
+// pool under its old name too, which fails and is forgotten while the server lives. One name
+// represents the server: a live one, at the configured address if possible, else the newest.
 #pragma once
 
 #include <cstdint>

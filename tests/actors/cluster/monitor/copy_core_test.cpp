@@ -45,8 +45,23 @@ TEST(copy_core, exactly_one_of_two_stops_and_not_the_one_that_follows_the_leader
       }
     }
     EXPECT_NE(runs[0], runs[1]) << choice;
-    EXPECT_EQ(runs[1], meet > learns) << choice;
+    EXPECT_EQ(runs[1], meet > commits) << choice;
   }
+}
+
+// Gossip's evidence outlasts the process, so the former host stops whatever the moved one does.
+TEST(copy_core, a_committed_move_stands_when_the_former_host_starts) {
+  const server_survey before{server("a", "old", false), {server("b", "old", true)}};
+  const server_survey after{before.own, {server("b", "new", true)}};
+  const auto stops = [](copy_core& core, const server_survey& survey) {
+    return !core.next_probe(survey, taken).empty() && core.must_stop(found::newer_process);
+  };
+  copy_core moved("new", "old", true);
+  EXPECT_FALSE(stops(moved, before));  // a survey that has waited for a silent server
+  auto never_committed = moved;
+  EXPECT_TRUE(stops(never_committed, before));
+  for (int round = 0; round < 3; ++round)
+    EXPECT_FALSE(stops(moved, after));
 }
 
 TEST(copy_core, a_member_ignores_copies_and_other_histories) {
