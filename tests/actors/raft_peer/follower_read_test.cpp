@@ -96,6 +96,16 @@ class follower_read : public testing::Test {
     return outcome;
   }
 
+  // A sync on a busy disk can outlast hold_timeout.
+  messages::result<m::ReadIndexReply> catch_up() {
+    const auto deadline = std::chrono::steady_clock::now() + 30s;
+    auto outcome = read_index();
+    while (!outcome && outcome.error().code == m::errc::timed_out &&
+           std::chrono::steady_clock::now() < deadline)
+      outcome = read_index();
+    return outcome;
+  }
+
   std::atomic<std::uint64_t> leaders_index{1};
   std::uint64_t leaders_term = 1;
   leadership leads;
@@ -126,12 +136,12 @@ TEST_F(follower_read, is_answered_once_the_index_is_applied_here_though_it_chang
 TEST_F(follower_read, state_is_current_only_once_the_leader_has_committed_in_its_own_term) {
   leaders_term = 2;
   set_a(1, "1");
-  ASSERT_TRUE(read_index() && read_index());  // the state's age is published after the first
+  ASSERT_TRUE(catch_up() && catch_up());  // the state's age is published after the first
   EXPECT_TRUE(is_outdated(leads));
   const auto before = leads.last_contact();
   leaders_index = 2;
   set_a(2, "2", 2);
-  ASSERT_TRUE(read_index() && read_index());
+  ASSERT_TRUE(catch_up() && catch_up());
   EXPECT_LT(leads.last_contact(), before);
 }
 
