@@ -6,6 +6,7 @@
 #include <string>
 #include <unordered_map>
 #include <utility>
+#include <vector>
 
 #include "messages/network/host_port.hpp"
 
@@ -21,26 +22,36 @@ class node_directory {
  public:
   void set(const node_claim& member, bool is_alive) {
     const std::lock_guard lock(mutex_);
-    if (const auto former = by_name_.extract(member.name)) {
-      const auto held = by_id_.find(former.mapped().id);
-      if (held != by_id_.end() && held->second == member.name)
-        by_id_.erase(held);
+    const auto former = by_name_.extract(member.name);
+    const bool stays = is_alive && former && former.mapped().id == member.id;
+    if (former && !stays) {
+      const auto names = by_id_.find(former.mapped().id);
+      std::erase(names->second, member.name);
+      if (names->second.empty())
+        by_id_.erase(names);
     }
-    if (is_alive) {
+    if (is_alive)
       by_name_[member.name] = member;
-      by_id_[member.id] = member.name;
-    }
+    if (is_alive && !stays)
+      by_id_[member.id].push_back(member.name);
   }
 
   // The address of another live member with this name or ID; empty: there is none.
+  // Of two members with one ID the earlier holds it, except that copy_core decides between servers.
   std::string holder(const node_claim& claim) const {
+    if (claim.address.empty())
+      return {};
     const std::lock_guard lock(mutex_);
-    auto found = by_name_.find(claim.name);
-    if (const auto named = by_id_.find(claim.id); found == by_name_.end() && named != by_id_.end())
-      found = by_name_.find(named->second);
-    const bool is_held =
-        found != by_name_.end() && !claim.address.empty() && found->second.address != claim.address;
-    return is_held ? found->second.address : std::string();
+    const auto named = by_name_.find(claim.name);
+    const bool is_member = named != by_name_.end();
+    if (is_member && named->second.address != claim.address)
+      return named->second.address;
+    const auto names = by_id_.find(claim.id);
+    if (names == by_id_.end() || names->second.front() == claim.name ||
+        (is_member && configured_.contains(claim.id)))
+      return {};
+    const auto& address = by_name_.at(names->second.front()).address;
+    return address == claim.address ? std::string() : address;
   }
 
   // The addresses in the Raft configuration, by ID.
@@ -68,7 +79,7 @@ class node_directory {
  private:
   mutable std::mutex mutex_;
   std::unordered_map<std::string, node_claim> by_name_;
-  std::unordered_map<std::string, std::string> by_id_;
+  std::unordered_map<std::string, std::vector<std::string>> by_id_;  // names, earliest first
   std::unordered_map<std::string, std::string> configured_;
   std::set<std::string> foreign_;
 };

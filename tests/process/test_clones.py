@@ -1,6 +1,7 @@
 """A second host with a live node's name or ID, and the false alarm: a node that has moved."""
 
 import shutil
+import signal
 import uuid
 
 import pytest
@@ -8,7 +9,7 @@ import pytest
 from support.agent import wait_for
 from support.certificates import authority
 from support.datacenter import peers
-from support.problems import all_clear, problem
+from support.problems import all_clear, list_when, problem
 from support.recovery import read_keys, three_servers, write_keys
 
 pytestmark = pytest.mark.safety
@@ -50,6 +51,26 @@ def test_a_node_that_has_moved_registers_once_its_former_address_has_failed(agen
     moved = host(agents, server, "127.0.0.3", name, ID, "app")
     wait_for(lambda: addresses(server, "app") == ["127.0.0.3"], 60, what="the new address")
     all_clear(moved)
+
+
+def test_a_former_host_that_resumes_does_not_take_the_id_from_a_renamed_node(agents):
+    server = agents()
+    former = host(agents, server, "127.0.0.2", "web", ID, "app")
+    wait_for(lambda: addresses(server, "app"), what="the first address")
+    former.pause()
+    moved = host(agents, server, "127.0.0.3", "other", ID, "app")
+    wait_for(lambda: addresses(server, "app") == ["127.0.0.3"], 60, what="the new address")
+    server.put("/v1/agent/force-leave/web")  # an agent does not join a pool with its ID on a failed member
+    moved.wait_for_leader()
+    session = moved.put("/v1/session/create").json()["ID"]
+    former.process.send_signal(signal.SIGCONT)
+    wait_for(lambda: [each["Status"] for each in server.get("/v1/agent/members").json()] == [1] * 3, 60, what="both to be members")
+    assert former.put("/v1/agent/service/register", {"Name": "late"}).status == 200
+    list_when(former, lambda found: any(each["Kind"] == "node_conflict" and "127.0.0.2" in each["NextStep"] for each in found["Problems"]))
+    assert addresses(server, "app") == ["127.0.0.3"] and not addresses(server, "late")
+    assert moved.put(f"/v1/session/renew/{session}").status == 200
+    moved.kill()
+    wait_for(lambda: addresses(server, "late") == ["127.0.0.2"], 90, what="the former host to succeed it")
 
 
 @pytest.mark.parametrize("original_returns", [True, False], ids=["copied", "moved"])

@@ -146,5 +146,23 @@ TEST(node_directory, a_renamed_node_is_no_clone_and_keeps_its_id) {
   EXPECT_EQ(nodes.holder({"new", "id", ""}), "");  // an older release
 }
 
+TEST(node_directory, the_earlier_of_two_members_holds_their_id) {
+  const node_claim first{"first", "id", "a:1"};
+  const node_claim second{"second", "id", "b:1"};
+  node_directory nodes;
+  for (const auto& member : {first, second, first})  // the last is a change of tags
+    nodes.set(member, true);
+  EXPECT_EQ(nodes.holder(first), "");
+  EXPECT_EQ(nodes.holder(second), "a:1");
+  nodes.set(first, false);
+  nodes.set(first, true);
+  EXPECT_EQ(nodes.holder(first), "b:1");
+  EXPECT_EQ(nodes.holder(second), "");
+  nodes.set_configured({{"id", "a:2"}});
+  EXPECT_EQ(nodes.holder(first), "");  // a voter is not cut off from Raft
+  nodes.set(first, false);
+  EXPECT_EQ(nodes.holder({"third", "id", "c:1"}), "b:1");
+}
+
 }  // namespace
 }  // namespace troupe::actors::history::core_cases
