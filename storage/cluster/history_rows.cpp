@@ -42,7 +42,7 @@ std::uint64_t last_policy_write(const transaction& txn) {
 
 template <class... Tables>
 bool has_any_row(const transaction& txn) {
-  return (txn.scan<Tables>().next() || ...);
+  return (txn.has_rows(Tables::slot) || ...);
 }
 
 }  // namespace

@@ -122,6 +122,16 @@ std::optional<std::string_view> transaction::find(std::size_t slot, std::string_
   return row->value;
 }
 
+bool transaction::has_rows(std::size_t slot) const {
+  const auto table = env_->table(slot);
+  if (failure_ || !table)
+    return false;
+  MDB_stat counts{};
+  if (const int code = mdb_stat(txn_, *table, &counts))
+    fail(code, "reading");
+  return counts.ms_entries > 0;
+}
+
 std::optional<std::uint64_t> transaction::edge_number(std::size_t slot, bool last) const {
   MDB_cursor* cursor = take_cursor(slot);
   if (cursor == nullptr)

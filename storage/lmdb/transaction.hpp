@@ -153,6 +153,9 @@ class transaction {
     return {*this, prefix};
   }
 
+  // In constant time, whereas a scan first sorts all long keys that share its first head.
+  bool has_rows(std::size_t slot) const;
+
   // The largest key of a table of number keys; unset: empty.
   template <class Table>
   std::optional<std::uint64_t> last_number() const {

@@ -113,6 +113,7 @@ TEST(transaction, behaves_as_a_sorted_map_with_keys_of_any_length) {
       auto txn = write_transaction::open(*env);
       ASSERT_TRUE(txn);
       for (std::uint64_t i = 0; i < 30; ++i) {
+        ASSERT_EQ(txn->has_rows(kv_tombstone_table::slot), !model.empty());
         const auto key = random_key(random);
         if (random() % 3 == 0) {
           EXPECT_EQ(txn->erase<kv_tombstone_table>(key), model.erase(key) == 1);
