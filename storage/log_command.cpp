@@ -1,5 +1,6 @@
 #include "storage/log_command.hpp"
 
+#include <algorithm>
 #include <string_view>
 
 #include "messages/config_entry/config_entry.pb.h"
@@ -33,11 +34,18 @@ bool is_empty(const Command& command) {
          command.GetReflection()->GetUnknownFields(command).empty();
 }
 
+// KV operations have no oneof, so they need no walk by reflection.
+bool is_only_kv(const Command& command) {
+  return command.has_kv() ||
+         (command.has_txn() && std::all_of(command.txn().ops().begin(), command.txn().ops().end(),
+                                           [](const auto& op) { return op.has_kv(); }));
+}
+
 // What of a command this version does not know; empty: nothing.
 std::string_view unknown_part(const Command& command) {
   if (const auto verb = unknown_verb(command); !verb.empty())
     return verb;
-  return !command.has_kv() && messages::has_unknown_case(command) ? "a command field" : "";
+  return !is_only_kv(command) && messages::has_unknown_case(command) ? "a command field" : "";
 }
 
 // 0.10.0 would store an entry of a kind that it does not know under an empty key. It stops at a

@@ -61,6 +61,15 @@ TEST(log_command, is_refused_if_no_server_could_apply_it) {
   }
 }
 
+TEST(log_command, is_refused_with_an_unknown_operation_among_kv_ones) {
+  m::Command command;
+  command.mutable_txn()->add_ops()->mutable_kv()->set_verb("get");
+  EXPECT_TRUE(to_log(command));
+  const std::string unknown("\xba\x3e\x00", 3);  // field 999
+  ASSERT_TRUE(command.mutable_txn()->add_ops()->ParseFromString(unknown));
+  EXPECT_FALSE(to_log(command));
+}
+
 // -- in the log -----------------------------------------------------------------------
 
 // As they were written before anybody looked.

@@ -6,6 +6,8 @@
 #include "messages/catalog/service_ports.hpp"
 #include "messages/command.pb.h"
 #include "messages/go_compat/go_quote.hpp"
+#include "messages/json/json_plan.hpp"
+#include "messages/json/json_reader.hpp"
 #include "messages/json/json_scanner.hpp"
 #include "messages/limit_reached.hpp"
 #include "messages/limits/txn.hpp"
@@ -39,7 +41,7 @@ std::string_view kind_of(std::string_view value) {
   }
 }
 
-// The codec reads objects: the list is put into one.
+// The codec reads objects: the list is put into one, which needs no second syntax check.
 result<m::TxnOps> decode_ops(const api_request& http) {
   const auto value = m::json::scan_value(http.body);
   if (!value)
@@ -51,7 +53,8 @@ result<m::TxnOps> decode_ops(const api_request& http) {
     return bad_body("json: cannot unmarshal " + std::string(kind_of(*value)) +
                     " into Go value of type api.TxnOps");
   const std::string wrapped = "{\"Ops\":" + std::string(*value) + "}";
-  if (auto read = m::from_json(wrapped, ops); !read)
+  const auto& plan = m::json::plan_of(*m::TxnOps::descriptor());
+  if (auto read = m::json::read_message(wrapped, ops, plan, {}); !read)
     return bad_body(read.error().detail);
   return ops;
 }
