@@ -51,7 +51,7 @@ int main(int argc, char** argv) {
                "  tune      find gossip_lan or gossip_wan settings for a pool\n"
                "  simulate  run one scenario in virtual time\n"
                "  paper     repeat the Lifeguard paper's experiments\n"
-               "  live      run real members over UDP and TCP (not in gossip_scale_virtual)\n"
+               "  live      run real members over UDP and TCP (only with bench/gossip_scale/run)\n"
                "Run gossip_scale COMMAND -help for the options.\n");
   return wants_help ? 0 : 2;
 }

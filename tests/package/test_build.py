@@ -19,6 +19,7 @@ if(DEFINED ENV{BROKEN})
   find_package(Absent REQUIRED)
 endif()
 add_custom_target(troupe ALL COMMAND sh step WORKING_DIRECTORY ${CMAKE_SOURCE_DIR})
+add_custom_target(gossip_scale_virtual)
 """
 
 

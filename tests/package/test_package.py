@@ -22,7 +22,13 @@ def succeeds(machine, command, **more):
 
 def test_every_linked_library_has_a_notice(package, tmp_path):
     run("dpkg-deb", "--extract", package, tmp_path)
-    assert_covered(tmp_path / "usr/share/doc/troupe", re.findall(r"^\t(\S+) =>", run("ldd", tmp_path / "usr/bin/troupe"), re.M))
+    assert_covered(tmp_path / "usr/share/doc/troupe", re.findall(r"^\t(\S+) =>", run("ldd", *tmp_path.glob("usr/bin/*")), re.M))
+
+
+def test_the_gossip_simulator_runs_as_the_manual_says(package, tmp_path):
+    run("dpkg-deb", "--extract", package, tmp_path)
+    program, *arguments = re.search(r"`(troupe-gossip-scale .*?)`", (ROOT / "deploy/docs/gossip.md").read_text())[1].split()
+    assert "gossip_lan {" in run(tmp_path / "usr/bin" / program, *arguments, "-members=8", "-crashes=2", "-loss=0")
 
 
 def test_it_is_installed_works_and_goes(machine):
