@@ -29,6 +29,12 @@ wire::tag_map agent_tags(std::uint32_t member, agent_release release) {
     made["build"] = "1.22.7:";
     made["segment"] = "";
   }
+  if (release == agent_release::today) {
+    made["acls"] = "0";
+    made["ft_fs"] = "1";
+    made["ft_si"] = "1";
+    made["troupe_version"] = "0.13.0";  // fixed, so that a seed's results outlast a release
+  }
   return made;
 }
 

@@ -44,7 +44,7 @@ gossip_world::gossip_world(const world_options& options)
     identities_.push_back(directory_.intern_identity(*number, identity_of(i, options_.as_agents)));
   }
   if (options_.as_agents)
-    scale_ = std::make_unique<wire_scale>(directory_);
+    scale_ = std::make_unique<wire_scale>(directory_, *options_.as_agents);
   if (options_.exclusion)
     start_exclusion(*options_.exclusion);
   const auto base = options_.acquainted ? acquainted_view() : nullptr;

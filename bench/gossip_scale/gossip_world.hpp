@@ -125,6 +125,8 @@ class gossip_world {
   bool is_in_view(member_number observer, member_number about) const;
   const swim::member_directory& directory() const { return directory_; }
   traffic total() const;
+  // What a running member would send in a push/pull now. Requires as_agents.
+  std::size_t view_wire_bytes(member_number member) const;
   // Of all that happened so far; equal for equal runs.
   std::uint64_t fingerprint() const { return fingerprint_; }
   // Called for each event of each member.

@@ -21,6 +21,15 @@ std::size_t ping_bytes_of(const swim::member_directory& directory, member_number
                           sequence.value, port);
 }
 
+std::vector<swim::remote_record> view_of(const swim::swim_core& core) {
+  std::vector<swim::remote_record> view;
+  view.reserve(core.counts().known());
+  core.for_each_member([&](member_number about, const swim::member_record& record) {
+    view.push_back({about, record.state(), record.incarnation(), record.identity()});
+  });
+  return view;
+}
+
 }  // namespace
 
 // -- packets -----------------------------------------------------------------------
@@ -258,16 +267,16 @@ void gossip_world::answer_held(member_number server) {
     answer_push_pull(held);
 }
 
+std::size_t gossip_world::view_wire_bytes(member_number member) const {
+  return scale_->push_pull_bytes(view_of(core(member)));
+}
+
 void gossip_world::snapshot(member_number of, std::vector<swim::remote_record>& into) {
-  const auto& core = *members_[of.value].core;
+  into = view_of(core(of));
   std::uint64_t bytes = 0;
-  into.clear();
-  into.reserve(core.counts().known());
-  core.for_each_member([&](member_number about, const swim::member_record& record) {
-    into.push_back({about, record.state(), record.incarnation(), record.identity()});
-    bytes += swim::push_pull_record_bytes(directory_.alive_bytes(record.identity())) +
-             swim::uint_bytes(record.incarnation().value);
-  });
+  for (const auto& record : into)
+    bytes += swim::push_pull_record_bytes(directory_.alive_bytes(record.identity)) +
+             swim::uint_bytes(record.incarnation.value);
   traffic_.stream_bytes += bytes;
   if (scale_)
     scale_->put_push_pull(into, bytes);

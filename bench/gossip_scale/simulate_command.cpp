@@ -18,12 +18,13 @@ namespace {
 
 pool_report run_pool(const simulate_options& options, std::uint32_t members,
                      const std::atomic<bool>& stop) {
+  auto what = options.what;
+  what.members = members;
   std::vector<planned_run> plan;
-  for (std::uint64_t i = 0; i < options.runs; ++i) {
-    plan.push_back({options.what, options.seed + i});
-    plan.back().what.members = members;
-  }
+  for (std::uint64_t i = 0; i < options.runs; ++i)
+    plan.push_back({what, options.seed + i});
   pool_report made{.members = members, .runs = {}, .sum = {}};
+  made.steady = measure_steady_bandwidth(what, stop);
   made.runs =
       run_all(plan, static_cast<unsigned>(options.cores), stop, {.progress = show_progress});
   clear_progress();

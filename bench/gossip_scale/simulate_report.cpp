@@ -74,15 +74,20 @@ void print_one(const simulate_options& options, const pool_report& of) {
         sum.whole_views_s < 0
             ? "never"
             : fmt::format("{:.2f} s; {}", sum.whole_views_s, sum.distinct_view_sizes));
+  row("steady-state bytes per member-second",
+      fmt::format("{:.0f}, of which push/pull {:.0f}", of.steady.total(), of.steady.push_pull));
   row("packets per member-second",
-      fmt::format("{:.3f}", static_cast<double>(sum.total.packets_sent) / member_seconds));
+      fmt::format("{:.3f} during the run",
+                  static_cast<double>(sum.total.packets_sent) / member_seconds));
   row("packet bytes per member-second",
-      fmt::format("{:.1f}", static_cast<double>(sum.total.packet_bytes_sent) / member_seconds));
+      fmt::format("{:.1f} during the run",
+                  static_cast<double>(sum.total.packet_bytes_sent) / member_seconds));
   row("push/pull bytes per member-second",
-      fmt::format("{:.1f}", static_cast<double>(sum.total.stream_bytes) / member_seconds));
+      fmt::format("{:.1f} during the run",
+                  static_cast<double>(sum.total.stream_bytes) / member_seconds));
   if (sum.total.wire_bytes > 0)
     row("wire bytes per member-second",
-        fmt::format("{:.1f} compressed (estimated from a sample)",
+        fmt::format("{:.1f} during the run, compressed (estimated from a sample)",
                     static_cast<double>(sum.total.wire_bytes) / member_seconds));
   row("virtual time",
       fmt::format("{:.0f} s, simulated in {:.2f} s", sum.virtual_s, of.runs.wall_s));
@@ -115,12 +120,13 @@ void print_sizes(const simulate_options& options, const std::vector<pool_report>
     fmt::print("{:>7} {:>16} {:>16} {:>19} {:>16} {:>10.2f} {:>8.0f} {:>14.2f} M\n", each.members,
                median(sum.first_suspicion_s), median(sum.first_detection_s),
                median(sum.full_dissemination_s), sum.false_positives,
-               static_cast<double>(sum.total.packets_sent) / member_seconds,
-               static_cast<double>(sum.total.packet_bytes_sent) / member_seconds,
+               static_cast<double>(sum.total.packets_sent) / member_seconds, each.steady.total(),
                millions_a_core_second(each, sum.total.messages_delivered));
   }
-  fmt::print("times are medians; packets and bytes are per member; peak memory {:.0f} MB\n",
-             peak_memory_bytes() / 1e6);
+  fmt::print(
+      "times are medians; a member's packets are during the run, its bytes in steady state; peak "
+      "memory {:.0f} MB\n",
+      peak_memory_bytes() / 1e6);
 }
 
 constexpr const char* columns[] = {"members",
@@ -142,14 +148,16 @@ constexpr const char* columns[] = {"members",
                                    "wire_bytes",
                                    "virtual_s",
                                    "exclusion_median_s",
-                                   "wrongly_excluded_node_s"};
+                                   "wrongly_excluded_node_s",
+                                   "steady_bytes_per_s",
+                                   "steady_push_pull_bytes_per_s"};
 
 // An absent figure is empty.
-std::vector<std::string> cells_of(std::uint32_t members, const figures& one) {
+std::vector<std::string> cells_of(const pool_report& pool, const figures& one) {
   const auto median = [](const std::vector<double>& values) {
     return values.empty() ? std::string{} : fmt::format("{:.6f}", percentile(values, 50));
   };
-  return {fmt::format("{}", members),
+  return {fmt::format("{}", pool.members),
           fmt::format("{}", one.seed),
           median(one.first_suspicion_s),
           median(one.first_detection_s),
@@ -170,7 +178,9 @@ std::vector<std::string> cells_of(std::uint32_t members, const figures& one) {
           median(one.discovery.exclusion_s),
           one.discovery.healthy_node_s == 0
               ? std::string{}
-              : fmt::format("{:.3f}", one.discovery.wrongly_excluded_node_s)};
+              : fmt::format("{:.3f}", one.discovery.wrongly_excluded_node_s),
+          fmt::format("{:.1f}", pool.steady.total()),
+          fmt::format("{:.1f}", pool.steady.push_pull)};
 }
 
 // All runs, of all sizes.
@@ -178,7 +188,7 @@ std::vector<std::vector<std::string>> rows_of(const std::vector<pool_report>& po
   std::vector<std::vector<std::string>> rows;
   for (const auto& pool : pools)
     for (const auto& each : pool.runs.done)
-      rows.push_back(cells_of(pool.members, each));
+      rows.push_back(cells_of(pool, each));
   return rows;
 }
 

@@ -6,6 +6,7 @@
 
 #include "bench/gossip_scale/run_many.hpp"
 #include "bench/gossip_scale/simulate_options.hpp"
+#include "bench/gossip_scale/steady_bandwidth.hpp"
 #include "messages/result.hpp"
 
 namespace troupe::gossip_scale {
@@ -15,6 +16,7 @@ struct pool_report {
   std::uint32_t members = 0;
   run_report runs;
   figures sum;  // of the runs
+  steady_bandwidth steady{};
 };
 
 // All figures if there is one size, else a line a size.

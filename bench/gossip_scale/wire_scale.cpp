@@ -1,8 +1,8 @@
 #include "bench/gossip_scale/wire_scale.hpp"
 
 #include "actors/gossip_member/wire/push_pull.hpp"
+#include "actors/gossip_member/wire/serf_messages.hpp"
 #include "actors/gossip_member/wire/stream_frame.hpp"
-#include "bench/gossip_scale/agent_words.hpp"
 
 namespace troupe::gossip_scale {
 
@@ -17,8 +17,8 @@ constexpr std::uint32_t payloads = 64;
 
 }  // namespace
 
-wire_scale::wire_scale(const swim::member_directory& directory)
-    : directory_(directory), writer_({}, nullptr) {
+wire_scale::wire_scale(const swim::member_directory& directory, agent_release release)
+    : directory_(directory), release_(release), writer_({}, nullptr) {
   for (std::uint32_t i = 0; i < payloads; ++i)
     ack_payloads_.push_back(agent_coordinate(i));
 }
@@ -52,14 +52,23 @@ void wire_scale::put_packet(swim::member_number from, const swim::packet& packet
 }
 
 void wire_scale::put_push_pull(std::span<const swim::remote_record> records, std::size_t bytes) {
-  if (!push_pulls_.put(bytes, push_pulls_a_sample))
-    return;
-  wire::push_pull_writer writer({.nodes = records.size()});
+  if (push_pulls_.put(bytes, push_pulls_a_sample))
+    push_pulls_.packed_bytes += push_pull_bytes(records);
+}
+
+std::size_t wire_scale::push_pull_bytes(std::span<const swim::remote_record> records) const {
+  // Serf lists every member again, with the Lamport time of its join.
+  wire::push_pull_state serf;
+  for (const auto& each : records)
+    serf.status_ltimes.emplace_back(directory_.name(each.about), each.about.value);
+  // `paper` counts only memberlist's part.
+  const auto user_state = release_ == agent_release::of_the_paper ? "" : wire::encode(serf);
+  wire::push_pull_writer writer({.nodes = records.size(), .user_state_bytes = user_state.size()});
   for (const auto& each : records)
     writer.add(actors::gossip::push_pull_node(each, directory_));
-  if (const auto framed = wire::encode_stream({}, nullptr, wire::stream_side::dialler,
-                                              std::move(writer).finish({})))
-    push_pulls_.packed_bytes += framed->size();
+  const auto framed = wire::encode_stream({}, nullptr, wire::stream_side::dialler,
+                                          std::move(writer).finish(user_state));
+  return framed ? framed->size() : 0;
 }
 
 std::uint64_t wire_scale::bytes() const {

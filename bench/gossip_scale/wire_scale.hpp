@@ -10,6 +10,7 @@
 
 #include "actors/gossip_member/packet_messages.hpp"
 #include "actors/gossip_member/swim/swim_core.hpp"
+#include "bench/gossip_scale/agent_words.hpp"
 
 namespace troupe::gossip_scale {
 
@@ -18,10 +19,14 @@ namespace swim = actors::gossip::swim;
 class wire_scale {
  public:
   // The directory must outlive this.
-  explicit wire_scale(const swim::member_directory& directory);
+  explicit wire_scale(const swim::member_directory& directory,
+                      agent_release release = agent_release::today);
 
   // Bytes of the payload that each member's acks carry.
   std::size_t ack_payload_bytes() const { return ack_payloads_.front().size(); }
+
+  // One direction of a push/pull, compressed; 0 if it is too large to send.
+  std::size_t push_pull_bytes(std::span<const swim::remote_record> records) const;
 
   // bytes: before compression.
   void put_packet(swim::member_number from, const swim::packet& packet,
@@ -46,6 +51,7 @@ class wire_scale {
   };
 
   const swim::member_directory& directory_;
+  agent_release release_;
   actors::gossip::wire::packet_writer writer_;
   std::vector<std::string> ack_payloads_;  // of some members; the others have theirs
   tally packets_;

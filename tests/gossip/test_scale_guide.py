@@ -37,7 +37,7 @@ def run(arguments, folder):
 
 def test_the_annotated_output_is_that_of_the_first_command(tmp_path):
     output = run(commands(GUIDE, "simulate")[0], tmp_path)
-    documented = re.sub(r" +\(\d\)$", "", block("text"), flags=re.M)
+    documented = re.sub(r" +\(\d+\)$", "", block("text"), flags=re.M)
     assert re.sub(r"\d+", "0", output) == re.sub(r"\d+", "0", documented)
     assert re.search(r"^  suspicions.* (\d+)$", output, re.M)[1] == str(127 * 20)
     assert all(re.match(r"  \S.*\S  +\d", line) for line in output.splitlines()[1:]), "a label runs into its value"

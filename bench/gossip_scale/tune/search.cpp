@@ -6,6 +6,7 @@
 
 #include "bench/gossip_scale/run_many.hpp"
 #include "bench/gossip_scale/statistics.hpp"
+#include "bench/gossip_scale/steady_bandwidth.hpp"
 
 namespace troupe::gossip_scale {
 
@@ -101,18 +102,9 @@ nanoseconds settings_search::detection_time_max(const swim::swim_settings& setti
 }
 
 double settings_search::idle_bandwidth(const swim::swim_settings& settings) {
-  constexpr double udp_and_ip_header_bytes = 28;
-  constexpr std::chrono::seconds member_time{20'000};  // for enough push/pulls
   auto& known = bandwidth_by_probe_interval_[settings.probe_interval];
-  if (known > 0)
-    return known;
-  auto what = pool_with(settings);
-  what.as_agents = agent_release::today;
-  what.duration = std::max<nanoseconds>(10 * settings.probe_interval, member_time / what.members);
-  const auto idle = run_seeds(what, 1);
-  known = (static_cast<double>(idle.total.wire_bytes) +
-           static_cast<double>(idle.total.packets_sent) * udp_and_ip_header_bytes) /
-          (idle.virtual_s * what.members);
+  if (known == 0)
+    known = measure_steady_bandwidth(pool_with(settings), *stop_).total();
   return known;
 }
 
