@@ -135,3 +135,17 @@ def test_envoy_under_its_own_user_carries_an_applications_traffic(networks, agen
                 [BINARY, "troubleshoot", "proxy", f"-upstream-ip={virtual}"], capture_output=True, text=True, check=False
             )
         assert found.returncode == 0 and "has 1 healthy of 1 endpoints" in found.stdout, found.stdout
+
+
+@pytest.mark.parametrize("backend", PROGRAMS)
+def test_a_running_proxy_keeps_its_connection_to_the_agent(networks, tmp_path, backend):
+    pod, peer = networks
+    with peer.entered():
+        listener = socket.create_server((PEER, 8500))
+    with pod.entered():
+        proxy = socket.create_connection((PEER, 8500), 10)
+    with listener, proxy, listener.accept()[0] as agent:
+        words = [BINARY, "connect", "redirect-traffic", f"-netns={pod.path}", "-proxy-uid=0", "-proxy-inbound-port=20000"]
+        peer.run("env", f"PATH={path_with(tmp_path / 'bin', PROGRAMS[backend])}", *words)
+        agent.sendall(b"deny")
+        assert proxy.recv(4) == b"deny"

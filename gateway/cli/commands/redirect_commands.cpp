@@ -5,6 +5,7 @@
 #include <pwd.h>
 
 #include "actors/runtime/target_url.hpp"
+#include "actors/runtime/text_file.hpp"
 #include "gateway/cli/commands/mesh_commands.hpp"
 #include "gateway/cli/commands/packet_filter.hpp"
 #include "gateway/cli/commands/proxy_lookup.hpp"
@@ -175,6 +176,16 @@ messages::result<void> add_registration(const api_client& client, const redirect
   return {};
 }
 
+// Where one is unreadable, a running proxy loses its connection to the agent once, and reconnects.
+std::string socket_tables() {
+  std::string tables;
+  for (const char* path : {"/proc/thread-self/net/tcp", "/proc/thread-self/net/tcp6"}) {
+    if (const auto table = actors::read_file(path))
+      tables += *table;
+  }
+  return tables;
+}
+
 int redirect_traffic(const command& self, const std::vector<std::string>& args,
                      const terminal& with) {
   redirect_flags given;
@@ -199,6 +210,8 @@ int redirect_traffic(const command& self, const std::vector<std::string>& args,
   // After the requests: the agent is reached from the caller's namespace.
   if (ready && !given.netns.empty())
     ready = enter_network_namespace(given.netns);
+  if (ready)
+    plan->open_connections = connections_of(plan->users, socket_tables());
   const auto warning = ready ? apply_redirection(*plan) : ready.error();
   if (!warning)
     return failed_request(with, "Error setting up traffic redirection rules", warning.error());

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <charconv>
+#include <sstream>
 
 #include <fmt/format.h>
 
@@ -78,6 +79,36 @@ std::optional<number_range> parse_number_range(std::string_view text, std::uint3
   return std::nullopt;
 }
 
+connection_ports connections_of(const std::vector<number_range>& users, const std::string& table) {
+  const auto port_in = [](const std::string& address) {
+    std::uint32_t port = 0;
+    std::from_chars(address.data() + (address.rfind(':') + 1), address.data() + address.size(),
+                    port, 16);
+    return port;
+  };
+  connection_ports found;
+  std::set<std::uint32_t> listeners;
+  std::istringstream lines(table);
+  for (std::string line; std::getline(lines, line);) {
+    std::istringstream fields(line);
+    std::string local;
+    std::string remote;
+    std::string state;
+    std::string other;
+    std::uint32_t user = 0;
+    if (!(fields >> other >> local >> remote >> state >> other >> other >> other >> user))
+      continue;
+    if (state == "0A")
+      listeners.insert(port_in(local));
+    else if (state == "01" && std::ranges::any_of(users, [user](auto each) {
+               return each.first <= user && user <= each.last;
+             }))
+      found.emplace(port_in(local), port_in(remote));
+  }
+  std::erase_if(found, [&](const auto& each) { return listeners.contains(each.first); });
+  return found;
+}
+
 std::string iptables_rules(const redirect_plan& plan, ip_family family, std::string_view present) {
   std::string rules = "*nat\n";
   for (const auto chain : redirect_chains)
@@ -98,6 +129,9 @@ std::string iptables_rules(const redirect_plan& plan, ip_family family, std::str
   for (const auto& ports : plan.excluded_inbound_ports)
     rules += fmt::format("-A CONSUL_PROXY_INBOUND -p tcp --dport {} -j RETURN\n",
                          range_text(ports, ':'));
+  for (const auto& [local, remote] : plan.open_connections)
+    rules += fmt::format("-A CONSUL_PROXY_INBOUND -p tcp --sport {} --dport {} ! --syn -j RETURN\n",
+                         remote, local);
   return rules + fmt::format(
                      "-A CONSUL_PROXY_OUTPUT -d {} -j RETURN\n"
                      "-A CONSUL_PROXY_OUTPUT -j CONSUL_PROXY_REDIRECT\n"
@@ -121,6 +155,8 @@ std::string nftables_rules(const redirect_plan& plan) {
       "type nat hook prerouting priority -100;\n";
   for (const auto& ports : plan.excluded_inbound_ports)
     rules += fmt::format("tcp dport {} return\n", range_text(ports, '-'));
+  for (const auto& [local, remote] : plan.open_connections)
+    rules += fmt::format("tcp sport {} tcp dport {} tcp flags & syn == 0 return\n", remote, local);
   rules += fmt::format("meta l4proto tcp redirect to :{}\n", plan.inbound_port);
   rules += "}\nchain outbound {\ntype nat hook output priority -100;\n";
   if (const auto& dns = plan.dns_address) {

@@ -3,8 +3,10 @@
 
 #include <cstdint>
 #include <optional>
+#include <set>
 #include <string>
 #include <string_view>
+#include <utility>
 #include <vector>
 
 #include "messages/network/ip_network.hpp"
@@ -20,6 +22,12 @@ struct number_range {
 // "8080", "8000:8080" or "8000-8080".
 std::optional<number_range> parse_number_range(std::string_view text, std::uint32_t max);
 
+// Local and remote port.
+using connection_ports = std::set<std::pair<std::uint32_t, std::uint32_t>>;
+
+// The established outbound connections of these users in a table such as /proc/net/tcp.
+connection_ports connections_of(const std::vector<number_range>& users, const std::string& table);
+
 struct redirect_plan {
   int inbound_port = 0;
   int outbound_port = 0;
@@ -30,6 +38,9 @@ struct redirect_plan {
   // With a port, only queries to this address are redirected. Without, all are sent to it.
   std::optional<messages::ip_network> dns_address;
   int dns_port = 0;
+  // Of `users`. The kernel may not have tracked them, and would redirect their next inbound
+  // segment. Exempting every segment but a SYN would let a forged one open a way past the proxy.
+  connection_ports open_connections = {};
 };
 
 // Input for `iptables-restore --noflush`, with Consul's chains. `present` is the output of
