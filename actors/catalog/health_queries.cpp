@@ -10,6 +10,7 @@
 #include "actors/catalog/requests.hpp"
 #include "storage/catalog/connect_spelling.hpp"
 #include "storage/catalog/virtual_ips.hpp"
+#include "storage/config_entry/tables.hpp"
 
 namespace troupe::actors::reads {
 
@@ -53,6 +54,23 @@ bool matches_filters(const m::CheckServiceNode& instance, const m::ServiceHealth
 
 }  // namespace
 
+namespace {
+
+bool ignores_locality(const read_transaction& txn, const std::string& service) {
+  using table = storage::config_entry_table;
+  const auto entry = txn.get<table>(table::key("service-resolver", service));
+  return entry && entry->service_resolver().prioritize_by_locality().mode() == "none";
+}
+
+std::uint64_t with_entries(const read_transaction& txn, const m::ServiceHealthQuery& request,
+                           std::uint64_t index) {
+  return request.with_locality_mode()
+             ? std::max(index, storage::largest_index(txn, {storage::index_names::config_entries}))
+             : with_config(txn, request.options(), index);
+}
+
+}  // namespace
+
 std::uint64_t query<m::ServiceHealthQuery>::run(const read_transaction& txn,
                                                 const m::ServiceHealthQuery& request,
                                                 const expression& filter, acl_view& view,
@@ -85,8 +103,11 @@ std::uint64_t query<m::ServiceHealthQuery>::run(const read_transaction& txn,
     out.set_elsewhere(storage::read_elsewhere(txn, request.selection().service()));
   if (!out.elsewhere().empty())
     rows.unshare();  // is_for_the_router() looks at them
+  if (request.with_locality_mode() &&
+      view.may_read(resource::service, request.selection().service()))
+    out.set_ignores_locality(ignores_locality(txn, request.selection().service()));
   rows.finish(m::ServiceHealth::kInstancesFieldNumber);
-  return with_config(txn, request.options(), found_at);
+  return with_entries(txn, request, found_at);
 }
 
 watch_interest query<m::ServiceHealthQuery>::interest(const read_transaction& txn,
@@ -95,7 +116,11 @@ watch_interest query<m::ServiceHealthQuery>::interest(const read_transaction& tx
     return imported::interest(request);
   if (request.only_virtual_ip())
     return in_topics({topics::services, topics::config_entries});
-  return with_config(request.options(), in_selection(txn, request.selection()));
+  auto interest = with_config(request.options(), in_selection(txn, request.selection()));
+  if (request.with_locality_mode())
+    interest.topics.push_back(
+        topics::config_entry("service-resolver", request.selection().service()));
+  return interest;
 }
 
 std::uint64_t query<m::NodeChecksQuery>::run(const read_transaction& txn,
@@ -175,7 +200,7 @@ std::uint64_t query<m::ServiceHealthQuery>::version(const read_transaction& txn,
   if (request.only_virtual_ip())
     return storage::largest_index(
         txn, {storage::index_names::services, storage::index_names::config_entries});
-  return with_config(txn, request.options(), storage::selection_index(txn, request.selection()));
+  return with_entries(txn, request, storage::selection_index(txn, request.selection()));
 }
 
 std::uint64_t query<m::ServiceChecksQuery>::version(const read_transaction& txn,
@@ -204,7 +229,7 @@ std::string query<m::ServiceHealthQuery>::followed_topic(const read_transaction&
                                                          const m::ServiceHealthQuery& request) {
   const auto& selection = request.selection();
   if (selection.by() != m::ServiceSelection::NAME || imported::is_asked(request) ||
-      request.options().merge_central_config() ||
+      request.options().merge_central_config() || request.with_locality_mode() ||
       (request.or_elsewhere() && !storage::read_elsewhere(txn, selection.service()).empty()))
     return {};
   return topics::service(selection.service());

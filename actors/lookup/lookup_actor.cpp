@@ -20,6 +20,7 @@
 #include "actors/runtime/encoded_answer.hpp"
 #include "actors/runtime/errors.hpp"
 #include "actors/runtime/next_tick.hpp"
+#include "actors/runtime/outside.hpp"
 #include "actors/runtime/query_ticket.hpp"
 #include "actors/runtime/query_time.hpp"
 #include "actors/runtime/spawn_metered.hpp"
@@ -87,6 +88,14 @@ lookup_caller take_caller(m::ReadOptions& options, time_point now) {
   options.mutable_lookup()->clear_deadline_ms();
   options.mutable_lookup()->clear_allow_partial();
   return wants;
+}
+
+std::optional<std::chrono::milliseconds> last_known_max_of(const m::LookupOptions& options) {
+  using std::chrono::milliseconds;
+  if (!options.has_last_known_max_ms())
+    return std::nullopt;
+  return std::clamp<milliseconds>(milliseconds(options.last_known_max_ms()), {},
+                                  m::limits::lookup_last_known_age_max);
 }
 
 class lookup_state {
@@ -159,7 +168,8 @@ class lookup_state {
   template <class Request>
   running_lookup& begin(Request request, const std::string& key) {
     const auto id = ++last_id_;
-    lookup_core core(request.options().lookup().sources(), !key.empty(), now());
+    const auto& options = request.options().lookup();
+    lookup_core core(options.sources(), !key.empty(), last_known_max_of(options), now());
     auto& running =
         lookups_.emplace(id, running_lookup{id, key, std::move(core), request.context()})
             .first->second;
@@ -197,6 +207,11 @@ class lookup_state {
     // Otherwise routers would retry a blocking query through an outage, and not report it.
     if (order.min_index != 0)
       request.mutable_options()->mutable_cache()->set_use(true);
+    // So that the source notices a change of permissions between two requests.
+    if (!running.key.empty()) {
+      request.mutable_options()->mutable_follow()->set_whole_only(true);
+      request.mutable_options()->mutable_follow()->set_rights(order.rights);
+    }
     using response_type = answer_to<Request>;
     send(running, std::move(request),
          [this, id = order.fetch](lookup_core& core, m::result<response_type> response) {
@@ -204,6 +219,10 @@ class lookup_state {
              return core.on_fetched(id, response.error(), now());
            source_rows found{nullptr, response->meta()};
            response->clear_meta();
+           found.bytes = response->ByteSizeLong();
+           if (const auto synced = found.meta.peer_synced_until(); synced != 0)
+             found.current_until = now() - std::chrono::nanoseconds(
+                                               std::max<std::int64_t>(unix_now_ns() - synced, 0));
            found.rows = std::make_shared<response_type>(*std::move(response));
            core.on_fetched(id, std::move(found), now());
          });
@@ -214,6 +233,8 @@ class lookup_state {
     *query.mutable_context() = running.identity;
     query.mutable_options()->set_consistency(m::STALE);
     query.mutable_options()->mutable_cache()->set_use(true);  // fails at once on an older server
+    if (!running.key.empty())
+      query.mutable_options()->mutable_follow()->set_whole_only(true);  // asks for the permissions
     query.set_with_peers(running.core.wants_peers());
     send(running, std::move(query),
          [this](lookup_core& core, const m::result<m::LookupSources>& listing) {
@@ -242,6 +263,7 @@ class lookup_state {
 
   void advance(running_lookup& running) {
     auto& core = running.core;
+    core.on_time(now());
     if (std::exchange(running.revision, core.revision()) != core.revision() || core.has_ended()) {
       running.encoded.reset();
       for (auto each = running.callers.begin(); each != running.callers.end();)
@@ -267,7 +289,7 @@ class lookup_state {
       return finish(running, id, caf::make_message(to_caf(due.error())));
     if (*due > at && *due != waiting.wants.until)
       return set_timer(waiting.timer, *due, running.id, id);
-    running.core.note_served();
+
     // From here on it also wakes for a change that leaves the index alone.
     waiting.wants.revision = running.core.revision();
     if (*due > at)

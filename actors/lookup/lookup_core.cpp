@@ -14,22 +14,16 @@ namespace troupe::actors::lookup {
 namespace {
 
 constexpr std::chrono::seconds listing_interval{5};
+// Only the listing shows that the permissions of last known rows have changed.
+constexpr std::chrono::seconds outage_listing_interval{1};
 constexpr std::chrono::seconds refetch_pause{1};
 // A server that has just joined does not list the datacenters that are cut off.
 constexpr std::chrono::minutes unlisted_grace{5};
 
-// The low 16 bits of an index are its coverage: see README.md.
-constexpr unsigned coverage_bits = 16;
-constexpr unsigned missing_bits = 8;
-constexpr std::uint64_t byte_mask = 0xff;
-
-std::uint64_t coverage_of(std::uint64_t index) {
-  return index & ((1U << coverage_bits) - 1);
-}
-
-std::uint64_t missing_bit(const std::string& name) {
-  return std::uint64_t{1} << (std::accumulate(name.begin(), name.end(), 0U) % missing_bits);
-}
+// The low 16 bits of an index: see README.md.
+constexpr unsigned content_bits = 16;
+constexpr unsigned size_bits = 12;
+constexpr int marked_sources_max = 15;
 
 bool is_peer_source(const std::string& name) {
   return !m::peer_of_source(name).empty();
@@ -55,8 +49,12 @@ m::failure unlisted_error(const std::string& name, const m::LookupSources& listi
 
 }  // namespace
 
-lookup_core::lookup_core(const m::source_list& wanted, bool is_watched, time_point now)
-    : is_watched_(is_watched), began_(now), listing_due_(now), awaited_since_(now) {
+lookup_core::lookup_core(const m::source_list& wanted, bool is_watched,
+                         std::optional<std::chrono::milliseconds> last_known_max, time_point now)
+    : is_watched_(is_watched),
+      last_known_max_(last_known_max),
+      listing_due_(now),
+      awaited_since_(now) {
   for (const auto& name : wanted)
     wanted_.insert(m::folded(name));
 }
@@ -81,13 +79,15 @@ std::vector<std::string> lookup_core::select(const m::LookupSources& listing) co
 
 void lookup_core::on_listing(const m::result<m::LookupSources>& listing, time_point now) {
   if (is_watched_)
-    listing_due_ = now + listing_interval;
+    listing_due_ =
+        now + (meta_.gaps().last_known().empty() ? listing_interval : outage_listing_interval);
   const bool is_first = own_datacenter_.empty();
   if (!listing) {
     if (is_first || listing.error().code == m::errc::forbidden)
       refusal_ = listing.error();
     return;
   }
+  note_grants(*listing, now);
   own_datacenter_ = listing->datacenters().empty() ? "?" : listing->datacenters(0);
   const auto before = std::exchange(sources_, {});
   std::set<std::string> taken;
@@ -116,7 +116,39 @@ void lookup_core::on_listing(const m::result<m::LookupSources>& listing, time_po
     return one.name == other.name && one.due == other.due && is_denied(one) == is_denied(other);
   };
   if (is_first || !std::ranges::is_permutation(before, sources_, is_same))
-    summarize();
+    summarize(now);
+}
+
+void lookup_core::note_grants(const m::LookupSources& listing, time_point now) {
+  const auto grants = listing.grants() ^ listing.meta().position().rights();
+  const bool has_changed = std::exchange(grants_, grants).value_or(grants) != grants;
+  for (auto& each : sources_) {
+    if (!std::exchange(each.has_new_rights, false) && has_changed)
+      each.has_former_rights = true;
+  }
+  if (has_changed)
+    drop_unreachable_rows(now);
+}
+
+// Only their own datacenter could filter them again: a policy may apply there alone.
+void lookup_core::drop_unreachable_rows(time_point now) {
+  bool has_dropped = false;
+  for (auto& each : sources_) {
+    if (each.error && std::exchange(each.last, {}).rows)
+      has_dropped = true;
+  }
+  if (has_dropped)
+    summarize(now);
+}
+
+void lookup_core::list_by(time_point due) {
+  if (listing_due_ != time_point::max())
+    listing_due_ = std::min(listing_due_, due);
+}
+
+void lookup_core::on_time(time_point now) {
+  if (now >= next_expiry_)
+    summarize(now);
 }
 
 void lookup_core::on_fetched(std::uint64_t fetch, m::result<source_rows> response, time_point now) {
@@ -125,13 +157,20 @@ void lookup_core::on_fetched(std::uint64_t fetch, m::result<source_rows> respons
     return;
   found->fetch = 0;
   if (response) {
-    if (!found->error && is_same_result(found->last, *response))
+    const bool is_same =
+        !std::exchange(found->error, std::nullopt) && is_same_result(found->last, *response);
+    const auto before = std::exchange(found->last, *std::move(response));
+    found->has_former_rights = false;
+    if (before.rows && before.meta.position().rights() != found->last.meta.position().rights()) {
+      found->has_new_rights = true;
+      drop_unreachable_rows(now);
+      list_by(now);
+    }
+    if (is_same)
       return;
-    found->last = *std::move(response);
-    found->error.reset();
     if (is_watched_)
       found->due = now;
-    return summarize();
+    return summarize(now);
   }
   const auto& why = response.error();
   if (why.code == m::errc::forbidden &&
@@ -139,10 +178,13 @@ void lookup_core::on_fetched(std::uint64_t fetch, m::result<source_rows> respons
     refusal_ = why;
   const auto before = std::pair(found->error.has_value(), is_denied(*found));
   found->error = why;
-  if (is_denied(*found))
+  found->last.current_until = std::min(found->last.current_until, now);
+  if (is_denied(*found) || found->has_former_rights)
     found->last = {};
-  if (before != std::pair(true, is_denied(*found)))
-    summarize();
+  if (before == std::pair(true, is_denied(*found)))
+    return;
+  list_by(now);
+  summarize(now);
 }
 
 lookup_core::duties lookup_core::take_duties(time_point now) {
@@ -156,13 +198,14 @@ lookup_core::duties lookup_core::take_duties(time_point now) {
     each.fetch = ++fetches_;
     each.due = is_watched_ ? now + refetch_pause : time_point::max();
     // After a failure it does not block, so that the recovery shows at once.
-    due.fetches.push_back({each.fetch, each.name, each.error ? 0 : each.last.meta.index()});
+    due.fetches.push_back({each.fetch, each.name, each.error ? 0 : each.last.meta.index(),
+                           each.last.meta.position().rights()});
   }
   return due;
 }
 
 time_point lookup_core::next_deadline() const {
-  auto next = listing_due_;
+  auto next = std::min(listing_due_, next_expiry_);
   for (const auto& each : sources_) {
     if (each.fetch == 0)
       next = std::min(next, each.due);
@@ -170,37 +213,42 @@ time_point lookup_core::next_deadline() const {
   return next;
 }
 
-void lookup_core::summarize() {
+void lookup_core::summarize(time_point now) {
   ++revision_;
   meta_.Clear();
   meta_.set_known_leader(true);
   is_awaiting_ = has_rows_ = false;
   auto& gaps = *meta_.mutable_gaps();
   std::uint64_t sum = 1;
-  std::uint64_t covered = 0;
-  std::uint64_t missing = 0;
-  for (const auto& each : sources_) {
-    const auto& [rows, meta] = each.last;
+  std::uint64_t bytes = 0;
+  next_expiry_ = time_point::max();
+  for (auto& each : sources_) {
+    const auto& [rows, meta, current_until, size] = each.last;
     is_awaiting_ = is_awaiting_ || (!rows && !each.error);
-    const bool is_current = rows && !each.error && meta.peer_synced_until() == 0;
+    const bool is_current = rows && current_until == time_point::max();
     if (!is_current)
       (is_denied(each) ? gaps.add_denied() : gaps.add_unreachable())->assign(each.name);
-    if (rows || is_denied(each))
-      ++covered;
-    else
-      missing |= missing_bit(each.name);
-    if (!rows)
+    auto expires = time_point::max();
+    if (rows && !is_current && last_known_max_)
+      expires = current_until + *last_known_max_;
+    each.is_marked = expires != time_point::max();
+    each.shows_rows = rows && now < expires;
+    if (!each.shows_rows)
       continue;
+    next_expiry_ = std::min(next_expiry_, expires);
     if (!is_current)
       gaps.add_last_known(each.name);
     has_rows_ = true;
     sum += meta.index();
+    bytes += size;
     meta_.set_known_leader(meta_.known_leader() && meta.known_leader());
     meta_.set_last_contact_ms(std::max(meta_.last_contact_ms(), meta.last_contact_ms()));
     meta_.set_filtered(meta_.filtered() || meta.filtered());
     meta_.set_consistency(std::max(meta_.consistency(), meta.consistency()));
   }
-  meta_.set_index(sum << coverage_bits | std::min(covered, byte_mask) << missing_bits | missing);
+  const auto marked =
+      static_cast<std::uint64_t>(std::min(gaps.last_known_size(), marked_sources_max));
+  meta_.set_index(sum << content_bits | marked << size_bits | bytes % (1U << size_bits));
 }
 
 // An invalid request fails wherever it arrives, which says more than an outage.
@@ -226,21 +274,6 @@ m::result<void> lookup_core::check_complete() const {
   return {};
 }
 
-void lookup_core::note_served() {
-  served_coverages_.insert(coverage_of(meta_.index()));
-}
-
-// Whether this lookup has rows of every source that a response with that index had.
-bool lookup_core::covers(std::uint64_t index, time_point now) const {
-  const auto theirs = coverage_of(index);
-  const auto own = coverage_of(meta_.index());
-  if (theirs == index || served_coverages_.contains(theirs))
-    return true;
-  const bool has_as_many = own >> missing_bits >= theirs >> missing_bits;
-  const bool has_settled = (own & byte_mask) == 0 && now - began_ >= unlisted_grace;
-  return (own & ~theirs & byte_mask) == 0 && (has_as_many || has_settled);
-}
-
 m::result<time_point> lookup_core::response_time(const lookup_caller& caller,
                                                  time_point now) const {
   if (refusal_)
@@ -252,13 +285,11 @@ m::result<time_point> lookup_core::response_time(const lookup_caller& caller,
   if (auto complete = caller.allows_partial ? m::result<void>() : check_complete(); !complete)
     return complete.error();
   // The caller may have come by a faster way.
-  if (caller.min_index > meta_.index() && now < caller.arrived + caller.deadline)
+  if (caller.min_index >> content_bits > meta_.index() >> content_bits &&
+      (caller.revision == 0 || caller.revision > revision_) &&
+      now < caller.arrived + caller.deadline)
     return caller.arrived + caller.deadline;
-  if (!covers(caller.min_index, now))
-    return m::failure{m::errc::unavailable,
-                      "this agent lacks rows that the watch has seen; retry, or start again "
-                      "without an index. Unreachable: [" +
-                          m::sources_text(meta_.gaps().unreachable()) + "]"};
+
   const bool is_news =
       caller.min_index != meta_.index() || (caller.revision != 0 && caller.revision != revision_);
   return is_news ? now : caller.until;

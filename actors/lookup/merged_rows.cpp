@@ -3,14 +3,17 @@
 #include <map>
 #include <set>
 
+#include "messages/catalog/owned_tags.hpp"
+#include "messages/text/ascii.hpp"
+
 namespace troupe::actors::lookup {
 
 namespace {
 
 template <class Response>
 const Response& rows_in(const source& one) {
-  return one.last.rows ? static_cast<const Response&>(*one.last.rows)
-                       : Response::default_instance();
+  return one.shows_rows ? static_cast<const Response&>(*one.last.rows)
+                        : Response::default_instance();
 }
 
 // A transaction can store a node without its datacenter.
@@ -20,14 +23,70 @@ void name_origin(const source& from, Row& row) {
     row.set_datacenter(from.name);
 }
 
-template <class Response>
-Response merge_instances(const std::vector<source>& sources) {
-  Response all;
+void name_origin(const source& from, m::CheckServiceNode& row) {
+  name_origin(from, *row.mutable_node());
+}
+
+constexpr const char* last_known_meta = "troupe-last-known";
+
+void mark_last_known(const source& /*from*/, m::ServiceNode& row) {
+  (*row.mutable_node_meta())[last_known_meta] = "true";
+}
+
+// Consul's clients read no header, but they compute health from the checks.
+void mark_last_known(const source& from, m::CheckServiceNode& row) {
+  (*row.mutable_node()->mutable_meta())[last_known_meta] = "true";
+  auto& check = *row.add_checks();
+  check.set_node(row.node().node());
+  check.set_check_id("_last_known");
+  check.set_name("Last Known State");
+  check.set_status("warning");
+  check.set_output(from.name +
+                   " is unreachable, so this instance's health and tags may be outdated");
+}
+
+const m::NodeService& tagged_service(const m::CheckServiceNode& row) {
+  return row.service();
+}
+
+m::NodeService tagged_service(const m::ServiceNode& row) {
+  m::NodeService service;
+  *service.mutable_tags() = row.service_tags();
+  *service.mutable_meta() = row.service_meta();
+  return service;
+}
+
+using tag_list = google::protobuf::RepeatedPtrField<std::string>;
+
+bool owns_any(const m::NodeService& service, const tag_list& tags) {
+  const auto owned = m::owned_tags(service);
+  return std::ranges::any_of(
+      tags, [&](const auto& tag) { return std::ranges::count(owned, m::folded(tag)) > 0; });
+}
+
+// Current rows come first.
+template <class Response, class Rows>
+void merge_rows(const std::vector<source>& sources, const Rows& (Response::*rows)() const,
+                const tag_list& selected, Rows& all) {
   for (const auto& each : sources) {
-    for (const auto& row : rows_in<Response>(each).instances())
-      name_origin(each, *(*all.add_instances() = row).mutable_node());
+    if (each.is_marked)
+      continue;
+    for (const auto& row : (rows_in<Response>(each).*rows)())
+      name_origin(each, *all.Add() = row);
   }
-  return all;
+  const bool has_current = !all.empty();
+  for (const auto& each : sources) {
+    if (!each.is_marked)
+      continue;
+    for (const auto& row : (rows_in<Response>(each).*rows)()) {
+      // A current holder of a check-owned tag, such as "primary", overrules a last known one.
+      if (has_current && owns_any(tagged_service(row), selected))
+        continue;
+      auto& added = *all.Add() = row;
+      name_origin(each, added);
+      mark_last_known(each, added);
+    }
+  }
 }
 
 }  // namespace
@@ -63,23 +122,24 @@ m::Services merge(const m::ServicesQuery& /*request*/, const std::vector<source>
   return all;
 }
 
-m::ServiceNodes merge(const m::ServiceNodesQuery& /*request*/, const std::vector<source>& sources) {
+m::ServiceNodes merge(const m::ServiceNodesQuery& request, const std::vector<source>& sources) {
   m::ServiceNodes all;
-  for (const auto& each : sources) {
-    for (const auto& row : rows_in<m::ServiceNodes>(each).nodes())
-      name_origin(each, *all.add_nodes() = row);
-  }
+  merge_rows(sources, &m::ServiceNodes::nodes, request.selection().tags(), *all.mutable_nodes());
   return all;
 }
 
-m::ServiceHealth merge(const m::ServiceHealthQuery& /*request*/,
-                       const std::vector<source>& sources) {
-  return merge_instances<m::ServiceHealth>(sources);
+m::ServiceHealth merge(const m::ServiceHealthQuery& request, const std::vector<source>& sources) {
+  m::ServiceHealth all;
+  merge_rows(sources, &m::ServiceHealth::instances, request.selection().tags(),
+             *all.mutable_instances());
+  return all;
 }
 
 m::PreparedQueryResult merge(const m::PreparedQueryExecute& request,
                              const std::vector<source>& sources) {
-  auto all = merge_instances<m::PreparedQueryResult>(sources);
+  m::PreparedQueryResult all;
+  merge_rows(sources, &m::PreparedQueryResult::instances, request.definition().service().tags(),
+             *all.mutable_instances());
   all.set_known(true);
   all.set_datacenter("*");
   all.set_service(request.definition().service().service());

@@ -6,6 +6,7 @@
 #include "actors/lookup/requests.hpp"
 #include "actors/rpc/request_types.hpp"
 #include "messages/peering/names.hpp"
+#include "storage/acl/read_permissions_index.hpp"
 #include "storage/peering/read_peering.hpp"
 
 namespace troupe::actors {
@@ -25,6 +26,8 @@ struct reads::query<m::LookupSourcesQuery> {
                            const m::LookupSourcesQuery& request,
                            const m::filter::expression& /*filter*/, acl_view& view,
                            m::LookupSources& out) {
+    if (request.options().has_follow())
+      out.set_grants(storage::grants_version(txn, request.context().token()));
     if (!request.with_peers())
       return 1;
     for (const auto& peering : storage::read_peerings(txn)) {

@@ -20,4 +20,28 @@ inline std::uint64_t permissions_index(const read_transaction& txn, const std::s
   return std::min(acl_index(txn), std::max(shared, token ? token->modify_index() : 0));
 }
 
+// Differs once the token, or one of its roles or policies, has changed, whichever datacenter they
+// apply in. Other policies and roles count only for a token that this datacenter does not store.
+inline std::uint64_t grants_version(const read_transaction& txn, const std::string& secret) {
+  const auto token = find_acl_token_by_secret(
+      txn, secret.empty() ? std::string(messages::acl::anonymous_secret) : secret);
+  if (!token)
+    return permissions_index(txn, secret);
+  std::uint64_t version = 0;
+  const auto add = [&version](const auto& row) {
+    version = version * 0x9e3779b97f4a7c15 + (row ? row->modify_index() : 1);
+  };
+  add(token);
+  auto policies = token->policies();
+  for (const auto& link : token->roles()) {
+    const auto role = txn.get<acl_role_table>(acl_role_table::key(link.id()));
+    add(role);
+    if (role)
+      policies.MergeFrom(role->policies());
+  }
+  for (const auto& link : policies)
+    add(txn.get<acl_policy_table>(acl_policy_table::key(link.id())));
+  return version;
+}
+
 }  // namespace troupe::storage

@@ -90,6 +90,7 @@ def test_mistakes_are_named(agents):
         too_many: "at most 128",
         "*&deadline=1h": "deadline",
         "*&require-all=x": "all",
+        "*&max-last-known=-1s": "max-last-known",
     }
     for query, cause in causes.items():
         response = agent.get(f"/v1/health/service/web?dc={query}")
@@ -121,6 +122,7 @@ def test_an_unreachable_datacenter_is_never_empty(agents):
     partial = client.get(ALL)
     assert (numbers(partial), gaps(partial)) == ([10], ("dc2", None, None))
     assert stream.next().data == {**NO_GAPS, "Unreachable": ["dc2"], "LastKnown": ["dc2"]}
+    assert [stream.next().data["Checks"][-1]["CheckID"] for _ in range(2)] == ["_last_known"] * 2
     strict = client.get(ALL + "&require-all")
     assert strict.status == 503 and "dc2" in strict.text
     listed = run(client, "catalog instances", "-service=web", "-datacenter=*")
@@ -131,10 +133,12 @@ def test_an_unreachable_datacenter_is_never_empty(agents):
     assert stream.next().data["Service"]["ID"] == "web1"
     watched = client.get(after(woken.result()))
     assert (numbers(watched), gaps(watched)) == ([10, 11, 20, 22], ("dc2", "dc2", None))
-    assert dc1.get(after(watched)).status == 503, "this agent never had the rows of dc2"
+    moved = dc1.get(after(watched))
+    assert (numbers(moved), gaps(moved)) == ([10, 11], ("dc2", None, None)), "this agent never had the rows of dc2"
 
     dc2.process.send_signal(signal.SIGCONT)
     assert stream.next().data == NO_GAPS
+    assert [stream.next().data["Checks"] for _ in range(2)] == [[], []]
     api(dc2, "PUT", "catalog/deregister", {"Node": "host.a", "ServiceID": "web0"})
     removal = stream.next()
     assert (removal.kind, removal.data) == ("delete", {"Node": "host.a", "ServiceID": "web0", "Datacenter": "dc2", "PeerName": None})
@@ -179,14 +183,20 @@ def test_a_server_that_restarts_during_an_outage_still_names_the_datacenter(agen
     dc1.start()
     partial = dc1.get(ALL + PATIENT)
     assert (numbers(partial), gaps(partial)) == ([10], ("dc2", None, None))
-    assert dc1.get(after(before)).status == 503
-    command = [BINARY, "watch", f"-http-addr=127.0.0.1:{dc1.port}", "-type=service", "-service=web", "-datacenter=*"]
+    assert numbers(dc1.get(after(before))) == [10]
+    assert dc1.get(after(before) + "&require-all").status == 503
+    resumed = events(dc1, ALL + "&stream=changes", after=before.headers["x-consul-index"])
+    assert [resumed.next().kind for _ in range(2)] == ["gaps", "snapshot"]
+    register(dc1, 11)
+    assert resumed.next().data["Service"]["ID"] == "web1"
+    assert "192.0.2.11" in run(dc1, "watch", "-type=service", "-service=web", "-datacenter=*").stdout
+    command = [BINARY, "watch", f"-http-addr=127.0.0.1:{dc1.port}", "-type=service", "-service=web", "-datacenter=*", "-require-all"]
     with subprocess.Popen(command, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True) as watch:
         first_line = watch.stdout.readline()
         watch.terminate()
     assert "unreachable or unknown: dc2" in first_line
     dc2.start()
-    wait_for(lambda: numbers(dc1.get(after(partial, "1s") + PATIENT)) == [10, 20], 60, what="dc2 in the watch")
+    wait_for(lambda: numbers(dc1.get(after(partial, "1s") + PATIENT)) == [10, 11, 20], 60, what="dc2 in the watch")
 
 
 def test_each_datacenter_applies_its_own_acls(agents):
@@ -238,3 +248,49 @@ def test_prepared_queries_and_peers(agents):
     west.kill()
     wait_for(lambda: gaps(client.get("/v1/query/wide/execute")) == ("west.peer", "west.peer", None), 60, what="the failing peer")
     assert client.get("/v1/query/wide/execute?require-all").status == 503
+
+
+def test_last_known_rows_come_last_yield_their_role_and_expire(agents):
+    dc1, dc2 = federate(agents)
+    for server, number, status in ((dc1, 15, "critical"), (dc2, 25, "passing")):
+        check = {"CheckID": "role", "TTL": "1h", "SetTags": ["primary"], "Status": status}
+        api(server, "PUT", "agent/service/register", {"Name": "web", "Address": f"192.0.2.{number}", "Check": check})
+    primary, brief = (f"{ALL}{PATIENT}&index=1&{more}" for more in ("passing&tag=primary", "max-last-known=1s"))
+    listed = "catalog/service/web?dc=*&index=1" + PATIENT
+    wait_for(lambda: numbers(dc1.get(primary)) == [25] and len(numbers(dc1.get(brief))) == len(api(dc1, "GET", listed)) == 4, 30)
+    dc2.kill()
+    wait_for(lambda: dc1.get(primary).json()[0]["Checks"][-1]["Status"] == "warning", 30, what="the mark")
+    wait_for(lambda: ["troupe-last-known" in (row["NodeMeta"] or {}) for row in api(dc1, "GET", listed)] == [False, False, True, True], 30)
+    wait_for(lambda: numbers(dc1.get(brief)) == [10, 15], 30, what="the age limit")
+    api(dc1, "PUT", "agent/check/pass/role")
+    wait_for(lambda: numbers(dc1.get(primary)) == [15], 30, what="only the new primary")
+
+
+def test_a_watch_obeys_the_current_permissions(agents):
+    acl = {**DENY["acl"], "enable_token_replication": True, "tokens": {"initial_management": ROOT, "replication": ROOT}}
+    dc1, dc2 = federate(agents, acl=acl, primary_datacenter="dc1")
+    client, token = client_of(agents, dc1), token_for(dc1, READS_WEB)
+    (policy,) = token["Policies"]
+
+    def watched():
+        return ask(client, "GET", ALL + PATIENT + "&index=1", token["SecretID"])
+
+    def grant(rules):
+        api(dc1, "PUT", f"acl/policy/{policy['ID']}", policy | {"Rules": rules})
+
+    with concurrent.futures.ThreadPoolExecutor() as pool:
+        for attempt in range(8):  # the change falls between two of the agent's requests
+            wait_for(lambda: numbers(watched()) == [10, 20], 30)
+            write = pool.submit(register, dc1, 10, tags=[str(attempt)])
+            grant("")
+            write.result()
+            wait_for(lambda: numbers(watched()) == [], 30, what="the narrowed policy")
+            grant(READS_WEB)
+    token = token_for(dc1, READS_WEB)
+    (policy,) = token["Policies"]
+    wait_for(lambda: numbers(watched()) == [10, 20], 30)
+    dc2.kill()
+    token_for(dc1, READS_WEB)  # another token's policy changes nothing
+    wait_for(lambda: gaps(watched())[1] == "dc2", 30, what="last known rows")
+    grant("")
+    wait_for(lambda: numbers(watched()) == [], 30, what="no last known rows")

@@ -67,11 +67,11 @@ std::string hash_of(const std::string& service) {
 std::string watch_core::target() const {
   if (!hash_.empty())
     return fmt::format("{}&hash={}", target_, hash_);
-  // A handler cannot tell that a result is partial. With an index, the agent keeps the rows.
+  // Only a request with an index gets last known rows.
   if (spans_datacenters_)
-    return fmt::format("{}&deadline={}s&{}", target_,
+    return fmt::format("{}&deadline={}s&index={}", target_,
                        std::chrono::seconds(messages::limits::lookup_deadline_max).count(),
-                       index_ == 0 ? "require-all" : fmt::format("index={}", index_));
+                       std::max<std::uint64_t>(index_, 1));
   return index_ == 0 ? target_ : fmt::format("{}&index={}", target_, index_);
 }
 

@@ -266,6 +266,12 @@ result<watch_plan> parse(const Struct& given, take_function take_who_is_told) {
   add(plan.target, "dc", datacenter);
   plan.spans_datacenters = messages::is_source_list(datacenter);
   add(plan.target, "filter", filter);
+  if (from.flag("require_all"))
+    plan.target += "&require-all";
+  const auto age = from.text("max_last_known");
+  if (!age.empty() && (!messages::parse_go_duration(age) || age.starts_with('-')))
+    return wrong("Expecting max_last_known to be a duration, such as 30s");
+  add(plan.target, "max-last-known", age);
   if (is_stale)
     plan.target += "&stale";
   if (auto taken = take_who_is_told(from, plan.handler); !taken)

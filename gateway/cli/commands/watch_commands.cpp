@@ -31,6 +31,8 @@ struct watch_wishes {
   std::string state;
   std::string name;
   std::string filter;
+  std::string max_last_known;
+  bool requires_all = false;
   bool by_shell = true;
 
   void add_flags(messages::go_flags& flags) {
@@ -47,6 +49,11 @@ struct watch_wishes {
              "Include only instances with this tag, for type service. Can be repeated.")
         .add("passingonly", &passing_only,
              "If true, include only instances whose checks all pass, for type service.")
+        .add("require-all", &requires_all,
+             "With -datacenter='*' or a list: deliver nothing unless all of them respond.")
+        .add("max-last-known", &max_last_known,
+             "With -datacenter='*' or a list: how long the instances of an unreachable one stay. "
+             "Default: 5m.")
         .add("state", &state, "Include only checks in this state, for type checks.")
         .add("name", &name, "Include only events with this name, for type event.")
         .add("filter", &filter, "Filter expression to apply to the results.")
@@ -71,6 +78,8 @@ struct watch_wishes {
     }
     for (const auto& each : tags)
       fields["tag"].mutable_list_value()->add_values()->set_string_value(each);
+    fields["require_all"].set_bool_value(requires_all);
+    fields["max_last_known"].set_string_value(max_last_known);
     if (!passing_only.empty()) {
       const auto is_wanted = messages::parse_go_bool(passing_only);
       if (!is_wanted)

@@ -24,6 +24,14 @@ m::result<m::LookupOptions> parse_lookup_options(const api_request& http) {
                             m::to_go_duration(m::limits::lookup_deadline_max)};
     options.set_deadline_ms(std::chrono::ceil<std::chrono::milliseconds>(*deadline).count());
   }
+  const auto age = http.has("max-last-known")
+                       ? m::parse_go_duration(http.value("max-last-known"))
+                       : std::chrono::nanoseconds(m::limits::lookup_last_known_age);
+  if (!age || age->count() < 0 || *age > m::limits::lookup_last_known_age_max)
+    return m::failure{m::errc::bad_request,
+                      "Invalid max-last-known: must be a duration from 0s to " +
+                          m::to_go_duration(m::limits::lookup_last_known_age_max)};
+  options.set_last_known_max_ms(std::chrono::ceil<std::chrono::milliseconds>(*age).count());
   if (!spans_sources(http))
     return options;
   m::add_sources(http.value("dc"), {}, *options.mutable_sources());

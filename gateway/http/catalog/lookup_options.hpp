@@ -1,4 +1,4 @@
-// ?dc and ?peer as lists, with ?deadline and ?require-all.
+// ?dc and ?peer as lists, with ?deadline, ?max-last-known and ?require-all.
 #pragma once
 
 #include <utility>

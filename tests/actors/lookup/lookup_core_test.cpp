@@ -16,11 +16,12 @@ class watched_lookup : public testing::Test {
   lookup_core fresh() const {
     m::source_list all;
     all.Add("*");
-    return {all, true, now_};
+    return {all, true, 1min, now_};
   }
   void list(const std::vector<std::string>& names) {
     m::LookupSources listing;
     listing.mutable_datacenters()->Assign(names.begin(), names.end());
+    listing.set_grants(grants_);
     core_.on_listing(listing, now_);
   }
   lookup_core::fetch_order fetch_of(const std::string& name) {
@@ -31,6 +32,7 @@ class watched_lookup : public testing::Test {
   void respond(const std::string& name, std::uint64_t index) {
     source_rows found{std::make_shared<m::ServiceHealth>(), {}};
     found.meta.set_index(index);
+    found.meta.mutable_position()->set_rights(rights_);
     core_.on_fetched(fetch_of(name).fetch, found, now_);
   }
   void fail(const std::string& name, m::errc code = m::errc::no_server) {
@@ -46,11 +48,13 @@ class watched_lookup : public testing::Test {
     respond("dc1", 5);
     dc2 == 0 ? fail("dc2") : respond("dc2", dc2);
     dc3 == 0 ? fail("dc3") : respond("dc3", dc3);
-    core_.note_served();
+
     return core_.meta().index();
   }
 
   time_point now_{1h};
+  std::uint64_t grants_ = 1;
+  std::uint64_t rights_ = 1;
   lookup_core core_ = fresh();
   std::map<std::string, lookup_core::fetch_order> fetches_;
 };
@@ -73,7 +77,8 @@ TEST_F(watched_lookup, keeps_rows_through_an_outage_but_not_through_a_denial) {
   EXPECT_EQ(fetch_of("dc2").min_index, 7U);
   fail("dc2");
   EXPECT_EQ(m::sources_text(core_.meta().gaps().last_known()), "dc2");
-  EXPECT_EQ(*due(whole), now_ + 1h);
+  EXPECT_GT(core_.meta().index(), whole) << "its rows are marked now";
+  EXPECT_EQ(*due(core_.meta().index()), now_ + 1h);
   EXPECT_TRUE(core_.take_duties(now_).fetches.empty());
   now_ += 1s;
   EXPECT_EQ(fetch_of("dc2").min_index, 0U);
@@ -84,13 +89,14 @@ TEST_F(watched_lookup, keeps_rows_through_an_outage_but_not_through_a_denial) {
   EXPECT_EQ(due(whole).error().code, m::errc::forbidden);
 }
 
-TEST_F(watched_lookup, continues_on_another_agent_only_if_that_lacks_nothing_more) {
+TEST_F(watched_lookup, continues_on_another_agent_whatever_that_lacks) {
   const auto whole = restart(7, 9);
   const auto without_dc2 = restart(0, 9);
   const auto without_both = restart(0, 0);
   restart(7000, 0);
-  EXPECT_FALSE(due(whole));
-  EXPECT_FALSE(due(without_dc2));
+  EXPECT_EQ(*due(whole), now_);
+  EXPECT_EQ(*due(without_dc2), now_);
+  EXPECT_FALSE(due(whole, false));
   EXPECT_TRUE(due(without_both));
   EXPECT_TRUE(due(1));
   EXPECT_EQ(restart(7, 9), whole);
@@ -112,7 +118,43 @@ TEST_F(watched_lookup, goes_on_when_an_unreachable_datacenter_joins) {
   const auto whole = restart(7, 9);
   list({"dc1", "dc2", "dc3", "dc4"});
   fail("dc4");
+  EXPECT_EQ(*due(whole), now_ + 1h);
+  respond("dc1", 6);
   EXPECT_EQ(*due(whole), now_);
+}
+
+TEST_F(watched_lookup, drops_last_known_rows_at_their_age_limit) {
+  restart(7, 9);
+  fail("dc2");
+  const auto marked = core_.meta().index();
+  core_.on_time(now_ += 59s);
+  fail("dc2");
+  EXPECT_TRUE(core_.sources()[1].shows_rows && core_.sources()[1].is_marked);
+  core_.on_time(now_ += 1s);
+  EXPECT_FALSE(core_.sources()[1].shows_rows);
+  EXPECT_EQ(*due(marked), now_);
+}
+
+TEST_F(watched_lookup, keeps_no_rows_of_former_permissions) {
+  restart(7, 9);
+  fail("dc2");
+  ++grants_;
+  list({"dc1", "dc2", "dc3"});
+  EXPECT_FALSE(core_.sources()[1].shows_rows);
+  fail("dc3");  // it may have been cut off before the change
+  EXPECT_TRUE(core_.meta().gaps().last_known().empty());
+}
+
+TEST_F(watched_lookup, keeps_rows_that_the_new_permissions_have_filtered) {
+  restart(7, 9);
+  fail("dc2");
+  rights_ = ++grants_;
+  respond("dc3", 10);
+  EXPECT_FALSE(core_.sources()[1].shows_rows);
+  EXPECT_EQ(fetch_of("dc3").rights, rights_);
+  list({"dc1", "dc2", "dc3"});
+  fail("dc3");
+  EXPECT_EQ(m::sources_text(core_.meta().gaps().last_known()), "dc3");
 }
 
 }  // namespace

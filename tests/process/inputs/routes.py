@@ -76,6 +76,7 @@ PARAMETERS = {
     "global": lambda f: f.text(b""), "failing": lambda f: f.text(b""), "changed": lambda f: f.text(b""),
     "summary": lambda f: f.text(b""), "ttl": lambda f: f.duration(b"30s"),
     "patch": lambda f: f.text(b"true", b"false"), "deadline": lambda f: f.duration(b"1s"), "require-all": lambda f: f.text(b""),
+    "max-last-known": lambda f: f.duration(b"1s"), "cluster": lambda f: f.text(b"00000000000000a1"),
     "hash": lambda f: f.text(), "after": lambda f: f.text(), "index": index, "wait": lambda f: f.duration(b"1ms", b"10ms"),
     "kind": lambda f: f.text(b"check", b"session"), "since": lambda f: f.duration(b"10m", b"2026-01-02T03:04:05Z"),
     "source": lambda f: f.text(), "destination": lambda f: f.text(), "by": lambda f: f.text(b"source", b"destination"), "explain": lambda f: f.text(b""),
@@ -83,7 +84,7 @@ PARAMETERS = {
     "merge-central-config": lambda f: f.text(b""), "peer": lambda f: f.text(b""), "ns": lambda f: f.text(), "partition": lambda f: f.text(),
 }
 READ = "dc stale consistent max_stale index wait cached pretty near node-meta filter"
-LISTED = READ + " tag passing merge-central-config peer ns deadline require-all"
+LISTED = READ + " tag passing merge-central-config peer ns deadline require-all max-last-known"
 HEADERS = [b"X-Consul-Token", b"Authorization", b"Cache-Control", b"Accept", b"Accept-Encoding", b"X-Forwarded-For", b"X-Consul-Namespace",
            b"Content-Type", b"If-None-Match", b"Expect"]
 
@@ -297,7 +298,8 @@ def make_request(f, pattern, methods):
         method = f.any_of(methods)
     known = ROUTES.get(pattern) or route(name, READ, **dict.fromkeys(["PUT", "POST"], bodies.registration))
     tail = known.tail(f) if known.tail and pattern.endswith("/") else b""
-    query = [(each.encode(), number_or_text(PARAMETERS[each](f))) for each in known.parameters if f.chance(0.15)]
+    makers = [(each, PARAMETERS[each]) for each in known.parameters]  # a missing one fails with any seed
+    query = [(each.encode(), number_or_text(make(f))) for each, make in makers if f.chance(0.15)]
     if f.odd():
         query.append((f.text(), f.text()))
     if pattern == "/v1/kv/" and method == "PUT" and f.chance(0.1):
