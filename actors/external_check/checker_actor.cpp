@@ -12,6 +12,7 @@
 
 #include "actors/external_check/external_definition.hpp"
 #include "actors/external_check/requests.hpp"
+#include "actors/runtime/conditions.hpp"
 #include "actors/runtime/errors.hpp"
 #include "actors/runtime/next_tick.hpp"
 #include "actors/runtime/outside.hpp"
@@ -65,10 +66,14 @@ class checker_state {
         self_->current_sender() != caf::actor_cast<caf::strong_actor_ptr>(found->second.prober))
       return;
     auto& check = found->second;
-    const bool is_urgent = check.result.status() != update.status();
+    const bool is_urgent =
+        check.result.status() != update.status() || check.result.not_run() != update.not_run();
+    check.result.set_not_run(update.not_run());
     check.result.set_status(update.status());
-    if (!needs_.discards_output)
+    if (!needs_.discards_output || update.not_run())
       check.result.set_output(update.output());
+    else
+      check.result.clear_output();
     check.due = std::min(check.due, is_urgent ? now() : now() + needs_.output_interval);
     if (is_urgent)
       report_at(sent_ + report_spacing);
@@ -105,7 +110,11 @@ class checker_state {
         next_report_ = sent_;
         continue;
       }
-      bytes += (*report.add_results() = check.result).ByteSizeLong();
+      auto& result = *report.add_results() = check.result;
+      // A leader before 0.13.0 takes it for a result, and would deregister a critical service.
+      if (result.not_run())
+        result.set_status("warning");
+      bytes += result.ByteSizeLong();
       check.due = time_point::max();
       check.sent_in = sequence_;
     }
@@ -139,8 +148,15 @@ class checker_state {
     const auto code = from_caf(why).code;
     if (std::exchange(failure_, code) != code)
       log::warn("external checks: failed to report to the leader, will retry: {}", text_of(why));
-    if (code == m::errc::forbidden || code == m::errc::conflict)
+    if (code == m::errc::forbidden || code == m::errc::conflict) {
       stop_all();
+      raise_condition({.kind = "external_checker",
+                       .subject = {},
+                       .title = "The leader refuses this agent as an external checker",
+                       .detail = text_of(why),
+                       .is_critical = false},
+                      report_timeout);
+    }
     for (auto& [key, check] : checks_) {
       if (check.sent_in == sequence_)
         check.due = sent_;
@@ -166,6 +182,7 @@ class checker_state {
       return;
     }
     check.result.set_status("critical");
+    check.result.set_not_run(true);
     check.result.set_output(prober.error().detail);
     check.due = sent_;
   }

@@ -31,12 +31,10 @@ constexpr std::chrono::milliseconds coordination_interval{200};
 constexpr std::chrono::seconds write_retry_pause{1};
 
 // A node with an agent is not external, whatever its metadata says.
-node_checks external_checks_of(const storage::transaction& txn, const std::string& node,
-                               bool is_known) {
+node_checks external_checks_of(const storage::transaction& txn, const std::string& node) {
   const auto row = txn.get<storage::node_table>(node);
   const bool is_marked = row && marks_external_node(row->meta());
-  if ((!is_marked && !is_known) ||
-      txn.contains<storage::check_table>(storage::check_table::key(node, m::serf_health_id)))
+  if (txn.contains<storage::check_table>(storage::check_table::key(node, m::serf_health_id)))
     return {};
   auto checks = storage::checks_of_node(txn, node);
   std::erase_if(checks, [](const auto& check) { return !expects_runner(check); });
@@ -134,7 +132,7 @@ class coordinator_state {
         changed_nodes_.emplace(rows.key());
       std::map<std::string, node_checks> found;
       for (const auto& node : changed_nodes_)
-        found[node] = external_checks_of(txn, node, core.has_node(node));
+        found[node] = external_checks_of(txn, node);
       return found;
     });
     if (!read)
@@ -151,34 +149,45 @@ class coordinator_state {
       return;
     if (auto read = read_catalog(*core_); !read)
       return retry_later(read.error().detail);
-    auto proposal = as_this_node<m::Propose>();
-    const auto& writes = *proposal.mutable_command()->mutable_txn() = core_->pending_writes(now());
+    write(core_->pending_writes(now()));
+  }
+
+  void write(m::Txn writes) {
     if (writes.ops().empty())
       return;
+    auto proposal = as_this_node<m::Propose>();
+    *proposal.mutable_command()->mutable_txn() = writes;
     // The response may overtake the change set.
     for (const auto& operation : writes.ops()) {
       if (operation.has_check())
         changed_nodes_.insert(storage::node_table::key(operation.check().check().node()));
-      else
-        log::info("external checks: deregistering critical service {} of node {}",
-                  operation.service().service().id(), operation.service().node());
     }
     is_writing_ = true;
     self_->request(needs_.raft_peer, caf::infinite, std::move(proposal))
-        .then([this](const m::CommandResult& outcome) { on_written(outcome); },
-              [this](const caf::error& why) {
-                is_writing_ = false;
-                retry_later(text_of(why));
-              });
+        .then(
+            [this, writes = std::move(writes), term = term_](const m::CommandResult& outcome) {
+              is_writing_ = false;
+              if (term == term_)
+                on_written(writes, outcome);
+            },
+            [this](const caf::error& why) {
+              is_writing_ = false;
+              retry_later(text_of(why));
+            });
   }
 
-  void on_written(const m::CommandResult& outcome) {
-    constexpr int usual_conflicts_max = 5;  // with registrations
-    is_writing_ = false;
-    conflicts_ = outcome.done() ? 0 : conflicts_ + 1;
-    if (conflicts_ <= usual_conflicts_max)
-      return update_catalog();
-    retry_later(outcome.txn().errors().empty() ? outcome.error() : outcome.txn().errors(0).what());
+  // What has conflicted with a registration waits for the next batch.
+  void on_written(const m::Txn& writes, const m::CommandResult& outcome) {
+    if (!outcome.txn().errors().empty())
+      return write(without_failed(writes, outcome.txn().errors()));
+    if (!outcome.done())
+      return retry_later(outcome.error());
+    for (const auto& operation : writes.ops()) {
+      if (operation.has_service())
+        log::info("external checks: deregistering critical service {} of node {}",
+                  operation.service().service().id(), operation.service().node());
+    }
+    update_catalog();
   }
 
   void retry_later(const std::string& why) {
@@ -213,7 +222,7 @@ class coordinator_state {
   std::set<std::string> changed_nodes_;
   bool reads_all_ = true;
   bool is_writing_ = false;
-  int conflicts_ = 0;
+
   int unassigned_ = 0;
   time_point retry_at_;
   next_tick<m::ExternalCheckTick> tick_;

@@ -21,6 +21,8 @@ namespace {
 
 // A new leader hears from all checkers first, or the earliest would get every check.
 constexpr std::chrono::seconds roll_call{3};
+// A name may resolve to another network by then.
+constexpr std::chrono::seconds unrun_retry_pause{10};
 
 // In the order in which a checker is tested.
 constexpr std::array obstacles{
@@ -31,10 +33,6 @@ constexpr std::array obstacles{
 
 constexpr const char* unmarked_cause =
     "its node has lost the metadata external-node; register with NodeMeta or SkipNodeUpdate";
-
-bool shows_unmarked(const m::HealthCheck& row) {
-  return row.status() != "passing" && row.output().ends_with(unmarked_cause);
-}
 
 // A collision would give one check the results of another, so the hash is cryptographic.
 std::uint64_t short_digest(std::string_view bytes) {
@@ -70,7 +68,7 @@ void coordinator_core::set_node(const std::string& node, node_checks found, time
   for (auto& row : found.rows) {
     const auto known = obsolete.find(row.check_id());
     auto* before = known == obsolete.end() ? nullptr : &checks_.at(known->second);
-    if (!found.is_marked && (before == nullptr || shows_unmarked(row)))
+    if (!found.is_marked && row.type() != external_check_type)
       continue;
     const bool is_untouched = before != nullptr &&
                               before->row.modify_index() == row.modify_index() &&
@@ -122,13 +120,23 @@ m::CheckerOrders coordinator_core::on_report(const m::CheckerReport& report, che
     assign_all(now);
   for (const auto& result : report.results()) {
     const auto one = checks_.find(result.key());
-    if (one == checks_.end() || one->second.owner != &sender)
-      continue;
-    one->second.result = result;
-    auto& since = one->second.critical_since;
-    since = result.status() == "critical" ? std::optional(since.value_or(now)) : std::nullopt;
+    if (one != checks_.end() && one->second.owner == &sender)
+      take_result(result, one->second, now);
   }
   return orders_for(sender, report, now);
+}
+
+void coordinator_core::take_result(const m::ExternalResult& result, check& one, time_point now) {
+  if (result.not_run()) {
+    one.unable.insert(one.owner->seed);
+    one.failure = result.output();
+    one.retry_at = now + unrun_retry_pause;
+    return assign(result.key(), one, now);
+  }
+  one.result = result;
+  one.failure.clear();
+  auto& since = one.critical_since;
+  since = result.status() == "critical" ? std::optional(since.value_or(now)) : std::nullopt;
 }
 
 m::CheckerOrders coordinator_core::orders_for(const checker& sender, const m::CheckerReport& report,
@@ -170,6 +178,13 @@ std::vector<std::string> coordinator_core::tick(time_point now) {
   }
   if (is_due || !failed.empty())
     assign_all(now);
+  for (auto& [key, one] : checks_) {
+    if (one.owner != nullptr || now < one.retry_at)
+      continue;
+    one.retry_at = time_point::max();
+    one.unable.clear();
+    assign(key, one, now);
+  }
   return names;
 }
 
@@ -188,7 +203,8 @@ void coordinator_core::assign(std::uint64_t key, check& one, time_point now) {
   checker* best = nullptr;
   std::size_t obstacle = 0;
   for (auto& [name, each] : checkers_) {
-    if (!address.empty() && !each.networks.allows_bytes(address))
+    if (one.unable.contains(each.seed) ||
+        (!address.empty() && !each.networks.allows_bytes(address)))
       obstacle = std::max<std::size_t>(obstacle, 1);
     else if (!each.rights.may_run(one.row))
       obstacle = std::max<std::size_t>(obstacle, 2);
@@ -215,11 +231,13 @@ void coordinator_core::assign(std::uint64_t key, check& one, time_point now) {
 std::optional<m::ExternalResult> coordinator_core::unchecked_result(const check& one,
                                                                     time_point now) {
   nanoseconds grace = m::limits::external_unchecked_max;
-  if (one.owner != nullptr)
+  if (one.owner != nullptr && one.failure.empty())
     grace += nanoseconds(one.plan->definition.interval() + one.plan->definition.timeout());
   if (one.plan && now - one.unchecked_since < grace)
     return std::nullopt;
   const char* cause = one.owner == nullptr ? one.obstacle : "its checker has reported no result";
+  if (!one.failure.empty())
+    cause = one.failure.c_str();
   m::ExternalResult made;
   // What consul-esm left behind must not take a node out of DNS.
   const bool is_leftover = one.row.check_id() == esm_ping_check && one.row.status() != "critical";
@@ -244,18 +262,22 @@ m::Txn coordinator_core::pending_writes(time_point now) const {
     const auto unchecked = one.result ? std::nullopt : unchecked_result(one, now);
     const auto& wanted = one.result ? one.result : unchecked;
     const bool reaps = is_to_be_reaped(one, now);
-    if (!wanted ||
-        (!reaps && wanted->status() == one.row.status() && wanted->output() == one.row.output()))
+    const auto& status = wanted ? wanted->status() : one.row.status();
+    const auto& output = wanted ? wanted->output() : one.row.output();
+    const char* type = one.is_marked ? external_check_type : "";
+    if (!reaps && status == one.row.status() && output == one.row.output() &&
+        one.row.type() == type)
       continue;
-    bytes += one.row.ByteSizeLong() + wanted->output().size();
+    bytes += one.row.ByteSizeLong() + output.size();
     if (bytes > m::limits::external_batch_bytes && !writes.ops().empty())
       break;
     auto& operation = *writes.add_ops()->mutable_check();
     operation.set_verb("cas");
     auto& row = *operation.mutable_check() = one.row;
     row.clear_service_tags();  // the catalog fills them in
-    row.set_status(wanted->status());
-    row.set_output(wanted->output());
+    row.set_status(status);
+    row.set_output(output);
+    row.set_type(type);
     if (reaps) {
       auto& removal = *removals.add_ops()->mutable_service();
       removal.set_verb("delete");
@@ -267,13 +289,36 @@ m::Txn coordinator_core::pending_writes(time_point now) const {
   return writes;
 }
 
+m::Txn without_failed(const m::Txn& writes,
+                      const google::protobuf::RepeatedPtrField<m::TxnError>& errors) {
+  std::set<int> failed;
+  for (const auto& each : errors)
+    failed.insert(each.op_index());
+  m::Txn rest;
+  std::set<std::pair<std::string, std::string>>
+      changed;  // instances, which must not be removed now
+  for (int at = 0; at < writes.ops_size(); ++at) {
+    const auto& operation = writes.ops(at);
+    const auto& row = operation.check().check();
+    if (failed.contains(at))
+      changed.emplace(row.node(), row.service_id());
+    else if (operation.has_check() ||
+             !changed.contains({operation.service().node(), operation.service().service().id()}))
+      *rest.add_ops() = operation;
+  }
+  return rest;
+}
+
 m::ExternalChecksStatus coordinator_core::status() const {
   m::ExternalChecksStatus all;
   std::map<const checker*, int> running;
-  for (const auto& [key, one] : checks_)
+  for (const auto& [key, one] : checks_) {
     running[one.owner] += one.result ? 1 : 0;
+    if (one.owner == nullptr || !one.failure.empty())
+      all.set_unassigned(all.unassigned() + 1);
+  }
   all.set_checks(static_cast<int>(checks_.size()));
-  all.set_unassigned(all.checks());
+
   for (const auto& [name, each] : checkers_) {
     auto& row = *all.add_checkers();
     row.set_node(name);
@@ -282,7 +327,6 @@ m::ExternalChecksStatus coordinator_core::status() const {
     for (auto& cidr : each.networks.cidrs())
       row.add_allowed_cidrs(std::move(cidr));
     all.set_running(all.running() + row.running());
-    all.set_unassigned(all.unassigned() - row.assigned());
   }
   return all;
 }

@@ -6,6 +6,7 @@
 #include <functional>
 #include <map>
 #include <optional>
+#include <set>
 #include <string>
 #include <unordered_map>
 #include <vector>
@@ -27,8 +28,13 @@ struct checker_rights {
 
 struct node_checks {
   std::vector<m::HealthCheck> rows;
-  bool is_marked = true;  // as external. If not, its known checks turn critical and are forgotten.
+  bool is_marked =
+      true;  // as external. If not, those of the external type turn critical and lose it.
 };
+
+// The rest of a batch of pending_writes() that has failed.
+m::Txn without_failed(const m::Txn& writes,
+                      const google::protobuf::RepeatedPtrField<m::TxnError>& errors);
 
 class coordinator_core {
  public:
@@ -36,7 +42,7 @@ class coordinator_core {
 
   // All external checks of a node. Its name is folded.
   void set_node(const std::string& node, node_checks found, time_point now);
-  bool has_node(const std::string& node) const { return keys_.contains(node); }
+
   m::CheckerOrders on_report(const m::CheckerReport& report, checker_rights rights, time_point now);
   // Returns the checkers that have timed out.
   std::vector<std::string> tick(time_point now);
@@ -64,8 +70,12 @@ class coordinator_core {
     const char* obstacle = "";                     // why it has no owner
     std::optional<m::ExternalResult> result = {};  // from its owner
     std::optional<time_point> critical_since = {};
+    std::set<std::uint64_t> unable = {};      // the seeds of checkers that could not run it
+    std::string failure = {};                 // the last one's cause, until it has a result
+    time_point retry_at = time_point::max();  // then they try again, if no other runs it
   };
 
+  void take_result(const m::ExternalResult& result, check& one, time_point now);
   void assign_all(time_point now);
   void assign(std::uint64_t key, check& one, time_point now);
   m::CheckerOrders orders_for(const checker& sender, const m::CheckerReport& report,

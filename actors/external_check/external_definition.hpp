@@ -10,6 +10,9 @@
 namespace troupe::actors::external {
 
 inline constexpr const char* external_node_key = "external-node";
+// The Type of a check whose status agents keep. So any leader knows that nobody does once its node
+// is not external.
+inline constexpr const char* external_check_type = "troupe-external";
 // consul-esm keeps this check for a node that it pings.
 inline constexpr std::string_view esm_ping_check = "externalNodeHealth";
 

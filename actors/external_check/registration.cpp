@@ -2,6 +2,7 @@
 
 #include "actors/external_check/external_definition.hpp"
 #include "actors/runtime/canonical_bytes.hpp"
+#include "messages/catalog/check_ids.hpp"
 #include "messages/go_compat/go_flags.hpp"
 #include "messages/go_compat/go_quote.hpp"
 #include "storage/catalog/tables.hpp"
@@ -32,12 +33,19 @@ m::result<void> validate_registration(const m::RegisterRequest& request) {
   return {};
 }
 
-void keep_statuses(const storage::transaction& txn, m::RegisterRequest& request) {
+void complete_checks(const storage::transaction& txn, m::RegisterRequest& request) {
   const auto node = txn.get<storage::node_table>(storage::node_table::key(request.node()));
-  if (!node || !marks_external_node(node->meta()))
+  const bool was_marked = node && marks_external_node(node->meta());
+  const bool is_marked =
+      node && request.skip_node_update() ? was_marked : marks_external_node(request.node_meta());
+  if ((!was_marked && !is_marked) || txn.contains<storage::check_table>(storage::check_table::key(
+                                         request.node(), m::serf_health_id)))
     return;
   for (auto& check : *request.mutable_checks()) {
-    if (!check.status().empty() || !expects_runner(check))
+    if (!expects_runner(check))
+      continue;
+    check.set_type(external_check_type);
+    if (!check.status().empty() || !was_marked || !is_marked)
       continue;
     const auto stored =
         txn.get<storage::check_table>(storage::check_table::key(request.node(), check.check_id()));
@@ -55,10 +63,10 @@ m::result<void> prepare_registration(const storage::environment& state,
                                      m::RegisterRequest& request) {
   if (auto valid = validate_registration(request); !valid)
     return valid;
-  if (!request.skip_node_update() && !marks_external_node(request.node_meta()))
+  if (std::ranges::none_of(request.checks(), expects_runner))
     return {};
   const auto read = storage::checked_read(state, [&](const auto& txn) {
-    keep_statuses(txn, request);
+    complete_checks(txn, request);
     return true;
   });
   return read ? m::result<void>() : read.error();

@@ -22,6 +22,7 @@ std::optional<check_status> parse_check_status(std::string_view text);
 struct check_result {
   check_status status = check_status::critical;
   std::string output;
+  bool not_run = false;  // this agent did not reach for the target
 
   bool operator==(const check_result&) const = default;
 };

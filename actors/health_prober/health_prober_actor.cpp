@@ -86,7 +86,7 @@ health_prober::behavior_type health_prober::make_behavior() {
     if (made)
       probe_ = std::move(*made);
     else
-      report({check_status::critical, made.error().detail});
+      report({check_status::critical, made.error().detail, true});
   }
   arm();
   return {
@@ -227,6 +227,7 @@ void health_prober::carry_out() {
     update.set_check_id(options_.check_id);
     update.set_status(std::string(to_text(duties.update->status)));
     update.set_output(std::move(duties.update->output));
+    update.set_not_run(duties.update->not_run);
     send(needs_.registry, std::move(update));
   }
   if (duties.run && probe_) {

@@ -5,14 +5,16 @@ import http.server
 import socket
 import subprocess
 import threading
+import uuid
 
 import grpc
 import pytest
 
-from support.access import DENY, ROOT, ask, made, run
+from support.access import DENY, ROOT, ask, made, run, token_for
 from support.agent import BINARY, wait_for
 from support.datacenter import datacenter
 from support.mesh_traffic import api
+from support.problems import problem
 
 COORDINATES = {"external_checks": {"enabled": True}}
 CHECKS = {"external_checks": {"enabled": True, "allowed_cidrs": ["127.0.0.1/32"]}}
@@ -188,6 +190,7 @@ def test_invalid_definitions_are_refused_only_where_the_feature_is_on(agents):
         register(off, "ext", **definition)
     misplaced = checker(agents, off, "a")
     wait_for(lambda: "external_checks.enabled is not set on the leader" in misplaced.log_text(), 30, what="the cause in the log")
+    problem(off, "external_checker")
 
 
 @pytest.mark.parametrize(
@@ -198,3 +201,63 @@ def test_half_a_configuration_is_refused(tmp_path, settings, cause):
     (tmp_path / "agent.hcl").write_text(f'data_dir = "{tmp_path}"\nbind_addr = "127.0.0.1"\nexternal_checks {{ {settings} }}')
     done = subprocess.run([BINARY, "validate", tmp_path], capture_output=True, text=True, check=False)
     assert done.returncode == 1 and cause in done.stdout + done.stderr
+
+
+def test_a_name_goes_to_a_checker_that_may_dial_it(agents, target):
+    server = agents(config={"external_checks": {"enabled": True, "allowed_cidrs": ["192.0.2.0/24"]}})
+    nodes = [f"ext-{number}" for number in range(8)]
+    for node in nodes:
+        register(server, node, "passing", HTTP=f"http://localhost:{target.server_port}", DeregisterCriticalServiceAfter="1m")
+    expect(server, nodes, "critical", "No agent runs this check")
+    assert api(server, "GET", "operator/external-checks")["Unassigned"] == 8
+    checker(agents, server, "a")
+    expect(server, nodes, "passing", "200 OK")
+    assert shares(server) == {"a": 8}
+
+
+@pytest.mark.parametrize("how", ["node", "whole", "txn"])
+def test_a_new_leader_knows_that_a_node_has_lost_its_mark(agents, target, how):
+    agent, node = agents(config=CHECKS), {"Node": "ext", "Address": "192.0.2.1"}
+    register(agent, "ext", "passing", HTTP=target.url)
+    if how == "txn":
+        api(agent, "PUT", "txn", [{"Node": {"Verb": "set", "Node": node}}])
+    else:
+        api(agent, "PUT", "catalog/register", node if how == "node" else registration("ext", "passing", HTTP=target.url) | {"NodeMeta": {}})
+    agent.kill()
+    agent.start()
+    expect(agent, ["ext"], "critical", "lost the metadata external-node")
+
+
+def test_a_contended_check_holds_up_no_other(agents, target):
+    agent, done = agents(config=CHECKS), threading.Event()
+    register(agent, "quiet", HTTP=target.url)
+
+    def contend(node):
+        body = registration(node, "warning", HTTP=target.url)
+        while not done.is_set():
+            body["Check"]["Notes"] = str(uuid.uuid4())
+            api(agent, "PUT", "catalog/register", body)
+
+    with concurrent.futures.ThreadPoolExecutor() as pool:
+        writers = [pool.submit(contend, "busy") for _ in range(4)]
+        try:
+            for target.status in (200, 503, 200):
+                expect(agent, ["quiet"], "passing" if target.status == 200 else "critical")
+        finally:
+            done.set()
+    assert [each.exception() for each in writers] == [None] * 4
+    assert "failed to update the catalog" not in agent.log_text()
+
+
+def test_only_a_check_of_an_agent_keeps_its_credentials_from_readers(agents, target):
+    """As external-checks.md says."""
+    agent = agents(config=DENY | CHECKS)
+    wait_for(lambda: ask(agent, "GET", "/v1/acl/token/self", ROOT).status == 200, what="the management token")
+    register(agent, "ext", HTTP=target.url, Header={"Authorization": ["in-the-catalog"]})
+    check = {"HTTP": target.url, "Interval": "1s", "Header": {"Authorization": ["at-the-agent"]}}
+    api(agent, "PUT", "agent/service/register", {"Name": "db", "Check": check})
+    expect(agent, ["ext", "n1"], "passing")
+    for prefix, is_shown in (("", True), ("n", False)):
+        token = token_for(agent, f'service "db" {{ policy = "read" }} node_prefix "{prefix}" {{ policy = "read" }}')["SecretID"]
+        text = ask(agent, "GET", "/v1/health/service/db", token).text
+        assert ("in-the-catalog" in text, "at-the-agent" in text) == (is_shown, False)

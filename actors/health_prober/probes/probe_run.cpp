@@ -46,6 +46,7 @@ void probe_run::launch(const std::shared_ptr<probe_run>& run, asio::awaitable<ch
           return;
         if (thrown)
           result = {check_status::critical, "check failed: out of resources"};
+        result.not_run = thrown || run->could_not_dial_;
         done(std::move(result));
       });
 }
@@ -112,6 +113,7 @@ asio::awaitable<std::string> probe_run::dial(host_and_port peer) {
     if (allowed.allows_all() || (!address.is_unspecified() && allowed.allows(address.to_string())))
       targets.emplace_back(address, port_number(peer.port));
   }
+  could_not_dial_ = targets.empty();
   if (targets.empty())
     co_return "dial tcp " + messages::host_port(peer.host, peer.port) +
         ": the address is outside external_checks.allowed_cidrs";
@@ -127,6 +129,7 @@ asio::awaitable<std::string> probe_run::dial(host_and_port peer) {
     peer_ = messages::host_port(at.address().to_string(), peer.port);
     co_return "";
   }
+  could_not_dial_ = attempt->error() == asio::error::no_descriptors;
   const auto& at = connected ? targets.front() : attempt->failed_at();
   co_return go_dial_error("tcp", messages::host_port(at.address().to_string(), peer.port),
                           timed_out_ ? asio::error::timed_out : attempt->error());

@@ -66,6 +66,7 @@ class probe_run : public std::enable_shared_from_this<probe_run> {
   std::function<void()> on_abort_;
   bool timed_out_ = false;
   bool abandoned_ = false;
+  bool could_not_dial_ = false;
 };
 
 }  // namespace troupe::actors

@@ -19,6 +19,7 @@ class check_coordination : public testing::Test {
       row.set_check_id(std::to_string(count--));
       row.set_service_id("db");
       row.set_status("passing");
+      row.set_type(external_check_type);
       row.mutable_definition()->set_tcp("192.0.2.1:80");
       row.mutable_definition()->set_deregister_critical_service_after(1);
     }
@@ -37,7 +38,9 @@ class check_coordination : public testing::Test {
         continue;
       auto& result = *made.add_results();
       result.set_key(key);
-      result.set_status(status);
+      result.set_status(unable_.contains(name) ? "critical" : status);
+      result.set_not_run(unable_.contains(name));
+      result.set_output(unable_.contains(name) ? "outside" : "");
     }
     const auto orders = core_.on_report(made, {"all", [](auto&) { return true; }}, now_);
     for (const auto key : orders.stop())
@@ -59,6 +62,7 @@ class check_coordination : public testing::Test {
   coordinator_core core_{now_};
   std::map<std::string, std::set<std::uint64_t>> running_;
   std::uint64_t sequence_ = 0;
+  std::set<std::string> unable_;
 };
 
 TEST_F(check_coordination, shares_evenly_and_moves_only_the_checks_of_a_failed_checker) {
@@ -123,6 +127,39 @@ TEST_F(check_coordination, leaves_checks_beyond_the_limit_for_another_checker) {
   EXPECT_EQ(core_.status().unassigned(), 1);
   report("b", "");
   EXPECT_EQ(core_.status().unassigned(), 0);
+}
+
+TEST_F(check_coordination, moves_a_check_that_was_not_run_and_never_deregisters_for_it) {
+  add_checks(8);
+  unable_ = {"a"};
+  run(120s, {"a", "b"});
+  EXPECT_EQ(running_["b"].size(), 8U);
+  EXPECT_EQ(writes(), 0);
+
+  unable_.insert("b");
+  run(20s, {"a", "b"});
+  for (int second = 0; second < 200; ++second) {
+    run(1s, {"a", "b"});
+    ASSERT_EQ(core_.status().unassigned(), 8);
+    ASSERT_EQ(writes(), 8);
+    ASSERT_EQ(core_.pending_writes(now_).ops(0).check().check().output(),
+              "No agent runs this check: outside");
+  }
+  unable_.erase("a");
+  run(15s, {"a", "b"});
+  EXPECT_EQ(core_.status().running(), 8);
+}
+
+TEST_F(check_coordination, a_conflict_holds_back_only_its_row_and_the_removal_of_its_instance) {
+  add_checks(3);
+  run(70s, {"a"}, "critical");
+  const auto batch = core_.pending_writes(now_);
+  ASSERT_EQ(batch.ops_size(), 6);
+  google::protobuf::RepeatedPtrField<m::TxnError> errors;
+  errors.Add()->set_op_index(1);
+  const auto rest = without_failed(batch, errors);
+  ASSERT_EQ(rest.ops_size(), 2);
+  EXPECT_EQ(rest.ops(1).check().check().check_id(), batch.ops(2).check().check().check_id());
 }
 
 }  // namespace
