@@ -62,6 +62,11 @@ class apply_context {
     else
       changes_.lacks_catalog_rows = true;
   }
+  // One of its names changes case, which ACL rules tell apart. `node`: as streams have shown it.
+  void tell_respelled(const messages::NodeService& row, const std::string& node) {
+    if (is_catalog_followed_)
+      followed_.note_respelled(row, node);
+  }
   bool is_catalog_followed() const { return is_catalog_followed_; }
   void end_entry() { followed_.tell(txn_, counts_, log_index_, changes_); }
 

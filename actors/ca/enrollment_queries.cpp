@@ -124,6 +124,7 @@ m::result<void> issue_node_certificate(const m::CaRootSet& root, const m::CaRoot
   if (!admitted.knows_the_datacenter)
     return {};
   out.set_configuration(request.terms().configuration());
+  out.set_excludes_nodes(request.terms().excludes_nodes());
   if (request.server() && request.terms().has_secondary())
     *out.mutable_secondary() = request.terms().secondary();
   return {};
@@ -152,6 +153,7 @@ m::result<void> issue_intermediate(const read_transaction& txn, const m::CaRootS
   *out.mutable_intermediate() = *std::move(intermediate);
   *out.mutable_secondary() = std::move(settings);
   out.set_configuration(request.terms().federation().configuration());
+  out.set_excludes_nodes(request.terms().excludes_nodes());
   return {};
 }
 

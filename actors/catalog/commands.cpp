@@ -20,7 +20,7 @@ constexpr int registrations_max = 128;
 m::result<void> command_rule<m::RegisterRequest>::validate(m::RegisterRequest& command,
                                                            const router::settling& here) {
   auto valid = router::validate_register(command, here.datacenter);
-  return valid && here.prepare_external_checks ? here.prepare_external_checks(command) : valid;
+  return valid && here.prepare_registration ? here.prepare_registration(command) : valid;
 }
 
 m::result<void> command_rule<m::RegisterRequest>::permit(const m::RegisterRequest& command,
@@ -44,7 +44,7 @@ m::result<void> command_rule<m::Registrations>::validate(m::Registrations& comma
     return invalid_write("more than " + std::to_string(registrations_max) +
                          " registrations in one command");
   for (auto& each : *command.mutable_requests()) {
-    if (auto valid = router::validate_register(each, here.datacenter); !valid)
+    if (auto valid = command_rule<m::RegisterRequest>::validate(each, here); !valid)
       return valid;
   }
   return {};

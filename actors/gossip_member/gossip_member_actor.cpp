@@ -11,6 +11,7 @@
 #include "actors/runtime/conditions.hpp"
 #include "actors/runtime/errors.hpp"
 #include "actors/telemetry/log.hpp"
+#include "messages/gossip/exclusion_settings.hpp"
 #include "messages/limits/gossip.hpp"
 #include "messages/text/utf8.hpp"
 
@@ -33,6 +34,16 @@ gossip_member::~gossip_member() = default;
 time_point gossip_member::now() const {
   return system().clock().now();
 }
+
+namespace {
+
+void publish_observed(std::size_t nodes) {
+  process_metrics()
+      .gauge({"exclusion.observed", {}}, "Nodes that this agent would report if unresponsive.")
+      .set(static_cast<double>(nodes));
+}
+
+}  // namespace
 
 gossip_member::behavior_type gossip_member::make_behavior() {
   const auto& settings = parts_->settings;
@@ -80,6 +91,13 @@ gossip_member::behavior_type gossip_member::make_behavior() {
       [this, subscribe](const m::SubscribeToUserEvents&) { subscribe(event_subscribers_); },
       [this, subscribe](const m::SubscribeToQueries&) { subscribe(query_subscribers_); },
       [this](const router_actor& router) { router_ = router; },
+      [this](const m::ExclusionSettings& wanted) {
+        if (pool_->observer() && !wanted.enabled())
+          publish_observed(0);
+        if (const auto set = pool_->set_exclusion(m::timing_in(wanted), now()); !set)
+          log::error("agent: failed to apply exclude_unresponsive_nodes: {}", set.error().detail);
+        carry_out();
+      },
       [this](const m::AnnounceStop&) {
         pool_->announce_stop();
         return m::Done();
@@ -234,9 +252,7 @@ void gossip_member::on_tick() {
   metrics_.health_score.set(static_cast<double>(pool_->swim().health_score()));
   metrics_.update(*pool_, began);
   if (const auto& observer = pool_->observer())
-    process_metrics()
-        .gauge({"exclusion.observed", {}}, "Nodes that this agent would report if unresponsive.")
-        .set(static_cast<double>(observer->armed_subjects()));
+    publish_observed(observer->armed_subjects());
   if (now() >= snapshot_due_)
     flush_snapshot();
   if (now() >= leave_due_) {

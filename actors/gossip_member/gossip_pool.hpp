@@ -152,6 +152,9 @@ class gossip_pool {
   const serf::serf_core& serf() const { return serf_; }
   void tick(swim::time_point now);
   void announce_stop();
+  // Unset: this node neither observes nor is observed.
+  messages::result<void> set_exclusion(std::optional<messages::exclusion_timing> timing,
+                                       swim::time_point now);
 
   // -- output -----------------------------------------------------------------
 
@@ -221,6 +224,8 @@ class gossip_pool {
 
   void take_probe(wire::observer_probe probe, const endpoint& from, swim::time_point now);
   void send_probe(const wire::observer_probe& probe, const endpoint& to);
+  void place_on_ring(const serf::member& member);
+  void choose_subjects(exclusion::observer_core& observer, swim::time_point now);
   void carry_observer(swim::time_point now);
 
   // -- gossip_pool.cpp: the cores to bytes --------------------------------------------

@@ -25,14 +25,15 @@ using gossip_member_actor = caf::typed_actor<
     // From now on the sender is sent MemberEvent, UserEvent or PoolQuestion.
     caf::reacts_to<m::SubscribeToMembers>, caf::reacts_to<m::SubscribeToUserEvents>,
     caf::reacts_to<m::SubscribeToQueries>,
-    // exclude_unresponsive_nodes: where reports go, and the notice of a planned stop.
-    caf::reacts_to<router_actor>, caf::replies_to<m::AnnounceStop>::with<m::Done>>;
+    // exclude_unresponsive_nodes: where reports go, a reload, and the notice of a planned stop.
+    caf::reacts_to<router_actor>, caf::reacts_to<m::ExclusionSettings>,
+    caf::replies_to<m::AnnounceStop>::with<m::Done>>;
 
 // On the leader, excludes the instances of unresponsive nodes from discovery.
 using node_excluder_actor =
     caf::typed_actor<caf::replies_to<m::ObserverReport>::with<m::Done>,
                      caf::reacts_to<m::LeadershipChanged>, caf::reacts_to<m::MemberEvent>,
-                     caf::reacts_to<m::ChangeSet>,
+                     caf::reacts_to<m::ChangeSet>, caf::reacts_to<m::ExclusionSettings>,
                      // INTERNAL: a decision or a retry is due.
                      caf::reacts_to<m::ExclusionTick>>;
 

@@ -8,6 +8,7 @@
 #include "actors/mesh_proxy/inbound_connection.hpp"
 #include "actors/mesh_proxy/proxy_listeners.hpp"
 #include "actors/runtime/outside.hpp"
+#include "messages/extensions/extension.hpp"
 #include "messages/mesh/dialed_peers.hpp"
 #include "messages/mesh/unknown_parts.hpp"
 
@@ -17,6 +18,12 @@ namespace {
 
 // A suspended proxy hears of no new deny. This is time to replace its token or finish a request.
 constexpr std::chrono::seconds suspension_grace{20};
+
+using extension_side = messages::extensions::side;
+
+bool lacks_guard(const messages::ProxyConfig& config, extension_side listeners) {
+  return !messages::extensions::extension_refusals(config.service(), listeners).empty();
+}
 constexpr std::chrono::seconds shutdown_quiet_time{1};
 
 const std::string& represented_by(const messages::NodeService& proxy) {
@@ -36,7 +43,7 @@ class sidecar::impl {
   void apply(messages::ProxyConfig config);
   bool patch(const messages::ProxyConfig& response);
   void suspend(const std::string& reason);
-  void mark_outdated();
+  void mark_outdated(std::chrono::nanoseconds age = {});
   void drain(std::chrono::milliseconds timeout, std::function<void()> done);
   std::map<std::string, int> listeners() const { return listeners_.descriptors(); }
   const messages::ProxyConfig& config() const { return applied_; }
@@ -59,6 +66,7 @@ class sidecar::impl {
   void update_routes();
 
   void abort_all(std::string_view outcome);
+  void abort_unguarded();
   bool is_idle() const;
   void limit_drain(std::chrono::milliseconds timeout);
   void close_for_good();
@@ -77,6 +85,7 @@ class sidecar::impl {
   std::string closed_because_ = "no configuration yet";
   loop_timer drain_timer_;
   loop_timer suspension_timer_;
+  loop_timer guard_timer_;
   loop_timer age_timer_;
   loop_timer quiet_timer_;
   event_loop::time_point drain_deadline_ = event_loop::time_point::max();
@@ -98,6 +107,7 @@ sidecar::impl::impl(boost::asio::io_context& context, sidecar_options options)
                           listeners_.close();
                           abort_all("refused");
                         }),
+      guard_timer_(*state_.loop, [this] { abort_unguarded(); }),
       age_timer_(*state_.loop, [this] { report_age(); }),
       quiet_timer_(*state_.loop, [this] { on_quiet(); }) {
   state_.name = options_.name;
@@ -140,6 +150,11 @@ void sidecar::impl::apply(messages::ProxyConfig config) {
     listeners_.apply(config, server_side_.refusal, client_side_.refusal);
     report_age();
   }
+  if (!lacks_guard(config, extension_side::inbound) &&
+      !lacks_guard(config, extension_side::outbound))
+    guard_timer_.cancel();
+  else if (!guard_timer_.is_running())
+    guard_timer_.start(suspension_grace);
   reauthorize(config);
   applied_ = std::move(config);
   update_routes();
@@ -266,6 +281,17 @@ void sidecar::impl::log_new_findings() {
   log_each(log_level::warn, route_warnings_);
 }
 
+// Closed listeners are not enough: a pooled connection would bypass the guard for good.
+void sidecar::impl::abort_unguarded() {
+  for (auto* list : {&state_.handshaking, &state_.inbound, &state_.outbound, &state_.redirected}) {
+    const bool is_inbound = list == &state_.handshaking || list == &state_.inbound;
+    if (!lacks_guard(applied_, is_inbound ? extension_side::inbound : extension_side::outbound))
+      continue;
+    while (!list->empty())
+      std::shared_ptr(list->front())->abort("refused");
+  }
+}
+
 void sidecar::impl::abort_all(std::string_view outcome) {
   for (auto* list : {&state_.handshaking, &state_.inbound, &state_.outbound, &state_.redirected}) {
     while (!list->empty())
@@ -287,10 +313,10 @@ void sidecar::impl::suspend(const std::string& reason) {
     state_.log(log_level::error, "refusing new connections: " + reason);
 }
 
-void sidecar::impl::mark_outdated() {
+void sidecar::impl::mark_outdated(std::chrono::nanoseconds age) {
   applied_.clear_version();  // only a whole configuration ends this, or a suspension
   if (!outdated_since_)
-    outdated_since_ = steady_now();
+    outdated_since_ = steady_now() - age;
   report_age();
 }
 
@@ -389,8 +415,8 @@ void sidecar::suspend(const std::string& reason) {
   impl_->suspend(reason);
 }
 
-void sidecar::mark_outdated() {
-  impl_->mark_outdated();
+void sidecar::mark_outdated(std::chrono::nanoseconds age) {
+  impl_->mark_outdated(age);
 }
 
 void sidecar::drain(std::chrono::milliseconds timeout, std::function<void()> done) {

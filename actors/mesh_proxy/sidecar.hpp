@@ -63,7 +63,7 @@ class sidecar {
   void suspend(const std::string& reason);
 
   // The configuration cannot be refreshed, until the next apply(). Only changes metrics.
-  void mark_outdated();
+  void mark_outdated(std::chrono::nanoseconds age = {});
 
   // Closes the listeners before it returns, for good. Posts `done` once the last connection has
   // ended, or has been reset after the timeout; `done` may destroy the sidecar. A second

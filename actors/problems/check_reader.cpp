@@ -97,10 +97,19 @@ std::uint64_t check_reader::version(const storage::read_transaction& txn) {
 void check_reader::follow_timeline(const storage::read_transaction& txn) {
   using storage::timeline_table;
   const auto last = txn.last_number<timeline_table>().value_or(0);
-  const auto next = timeline_read_ > last ? 1 : timeline_read_ + 1;  // a restore renumbers them
+  // Entries may have been dropped unread, and a restore renumbers them.
+  const auto known = txn.get<timeline_table>(storage::number_key(timeline_read_));
+  const bool has_gap = !known || known->index() != timeline_index_;
+  if (has_gap)
+    tags_.scan(txn);
+  const auto next = has_gap ? 1 : timeline_read_ + 1;
   for (auto at = std::max(next, txn.first_number<timeline_table>().value_or(1)); at <= last; ++at) {
     const auto entry = txn.get<timeline_table>(storage::number_key(at));
-    if (entry && !entry->check_id().empty() && entry->session_id().empty())
+    if (!entry)
+      continue;
+    timeline_index_ = entry->index();
+    tags_.on_entry(*entry);
+    if (!entry->check_id().empty() && entry->session_id().empty())
       since_[storage::check_table::key(entry->node(), entry->check_id())] =
           unix_time(entry->time());
   }
@@ -112,6 +121,7 @@ failing_checks check_reader::read(const storage::read_transaction& txn, unix_tim
   follow_timeline(txn);
   const auto known = std::exchange(since_, {});
   failing_checks found;
+  found.unheld_tags = tags_.read(txn, now);
   for (const auto status : {critical, warning}) {
     const auto prefix = by_status::of_status(status);
     for (auto rows = txn.scan<by_status>(prefix); !found.is_truncated && rows.next();) {

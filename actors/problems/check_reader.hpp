@@ -6,6 +6,7 @@
 #include <unordered_map>
 
 #include "actors/problems/check_rules.hpp"
+#include "actors/problems/tag_reader.hpp"
 #include "storage/lmdb/transaction.hpp"
 
 namespace troupe::actors::problems {
@@ -24,6 +25,8 @@ class check_reader {
   void follow_timeline(const storage::read_transaction& txn);
 
   std::uint64_t timeline_read_ = 0;
+  std::uint64_t timeline_index_ = 0;  // of that entry
+  tag_reader tags_;
   std::unordered_map<std::string, unix_time> since_;  // by the check's key
 };
 

@@ -53,6 +53,12 @@ class check_grouping {
     }
     for (auto& [id, each] : causes_)
       out_.problems.push_back(describe(each));
+    for (const auto& each : failing_.unheld_tags) {
+      if (reads_all_nodes_ && may_(resource::service, each.service()))
+        out_.problems.push_back(each);
+      else
+        out_.has_hidden = true;
+    }
     if (failing_.is_truncated)
       out_.problems.push_back(unchecked("all health checks", "Too many are failing"));
     return std::move(out_);

@@ -40,6 +40,7 @@ struct failing_checks {
   std::map<std::string, affected_node> nodes;                    // by folded name
   std::unordered_map<std::string, std::size_t> instance_counts;  // of their services
   bool is_truncated = false;
+  problem_set unheld_tags = {};
 };
 
 struct check_problems {

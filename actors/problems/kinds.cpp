@@ -52,6 +52,9 @@ constexpr kind kinds[] = {
     {"node_check", catalog, no_instances, "Fix what the check's output reports."},
     {"service_check", catalog, "",
      "Fix what the check's output reports. See also `troupe catalog instances -service{}`."},
+    {"tag_unheld", catalog, "Lookups by that tag find nothing",
+     "Promote a healthy instance, so that its tag check passes. See `troupe timeline -kind tag "
+     "-service{}`."},
     {"maintenance", catalog, no_instances,
      "When the work is done, run `troupe maint -disable{}` on the node."},
     {"traffic", catalog, "Most attempts of the last minute have failed",
@@ -84,6 +87,9 @@ constexpr kind kinds[] = {
     {"disk_full", agent,
      "Without a quorum that has space, only deletes and health updates are written",
      "Free or add space for its data directory. See outages.md#full-disks."},
+    {"external_checker", agent, "Without a checker, external checks have no current status",
+     "Set external_checks.enabled on all servers, and check this agent's token. See "
+     "external-checks.md#failures."},
     {"shedding", agent, "Clients get 429 or 503",
      "Find the heaviest callers. See runbook/alerts.md#overload."},
     {"certificate", agent, "TLS connections fail after it expires",

@@ -1,8 +1,10 @@
 #include "actors/proxy_config/config_builder.hpp"
 
+#include <map>
 #include <optional>
 
 #include "actors/proxy_config/api_gateway_builder.hpp"
+#include "actors/proxy_config/connect_timeout.hpp"
 #include "actors/proxy_config/gateway_builders.hpp"
 #include "actors/proxy_config/jwt_inputs.hpp"
 #include "actors/proxy_config/mesh_gateway_builder.hpp"
@@ -150,19 +152,34 @@ std::optional<m::failure> add_for_kind(const agent_facts& agent, const m::ProxyC
 // anyway.
 void add_authz_services(const agent_facts& agent, const m::ProxyConfig* previous,
                         watch_source& watches, m::ProxyConfig& config) {
+  std::map<const m::ProxyUpstream*, std::int64_t> timeouts;  // of the checks; 0: the default
   for (const auto& written : config.service().proxy().envoy_extensions()) {
     const auto wanted = m::extensions::read_extension(written);
     const auto& service = m::extensions::authz_target(wanted.authz).service().name();
-    if (service.empty() || !wanted.defect.empty() || !wanted.is_for(config.service().kind()) ||
-        m::extensions::authz_upstream(config, service) != nullptr)
+    if (service.empty() || !wanted.defect.empty() || !wanted.is_for(config.service().kind()))
       continue;
+    const auto timeout = m::extensions::authz_target(wanted.authz).timeout();
+    if (const auto* listed = m::extensions::authz_upstream(config, service)) {
+      timeouts[listed] = timeout;
+      continue;
+    }
     m::Upstream definition;
     definition.set_destination_name(service);
     definition.set_centrally_configured(true);
     upstream_list upstreams(agent, previous, watches, config);
-    upstreams.add(definition);
+    timeouts[&upstreams.add(definition)] = timeout;
     if (is_starting(previous) && !upstreams.is_complete())
       config.set_awaited("the instances of its authorization service");
+  }
+  for (auto& upstream : *config.mutable_upstreams()) {
+    const auto called = timeouts.find(&upstream);
+    for (auto& [id, target] : *upstream.mutable_targets()) {
+      target.set_authorizes(called != timeouts.end());
+      if (target.authorizes())
+        shorten_connect_timeout(
+            std::max(std::chrono::nanoseconds(called->second / 3), authz_connect_timeout_min),
+            agent.datacenter, target);
+    }
   }
 }
 

@@ -16,6 +16,7 @@ struct agent_facts {
   std::vector<std::string> dns_domains = {};  // for an ingress gateway's certificate
   std::string address = {};                   // advertised
   m::Locality locality = {};
+  bool merges_central_config = false;
 };
 
 // The service whose certificate the proxy presents.

@@ -6,6 +6,7 @@
 #include <fmt/core.h>
 
 #include "actors/problems/agent_rules.hpp"
+#include "actors/proxy_config/central_input.hpp"
 #include "actors/proxy_config/mesh_gateway_builder.hpp"
 #include "actors/proxy_config/proxyless_builder.hpp"
 #include "actors/proxy_config/upstream_builder.hpp"
@@ -127,14 +128,14 @@ void proxy_config_core::set_local(const m::LocalProxies& changes) {
     note(proxy_id, true);
   }
   for (const auto& changed : changes.changed()) {
-    local_[changed.service().id()] = changed.service();
+    local_[changed.service().id()] = changed;
     note(changed.service().id(), false);
   }
 }
 
 const m::NodeService* proxy_config_core::find_local(const std::string& proxy_id) const {
   const auto found = local_.find(proxy_id);
-  return found == local_.end() ? nullptr : &found->second;
+  return found == local_.end() ? nullptr : &found->second.service();
 }
 
 void proxy_config_core::ask(config_query query, time_point now) {
@@ -233,15 +234,32 @@ time_point proxy_config_core::next_deadline() const {
   return next;
 }
 
+m::result<m::ProxyConfig> proxy_config_core::build(const proxy& entry, watch_source& source) const {
+  const auto from = [&](const m::NodeService& record) {
+    return (m::is_proxyless(record) ? build_proxyless_config : build_config)(
+        record, agent_, entry.config.get(), source);
+  };
+  if (const auto& record = entry.record) {
+    // One from the catalog names its node, and has the entries merged in.
+    if (!agent_.merges_central_config || !record->node().empty() || record->port() == 0)
+      return from(*record);
+    const auto guarded = with_central_guards(*record, source);
+    return guarded ? from(*guarded) : guarded.error();
+  }
+  const auto local = local_.find(entry.proxy_id);
+  if (local == local_.end())
+    return entry.missing;
+  if (!local->second.lacks_central_config())
+    return from(local->second.service());
+  const auto merged = with_central_config(local->second, entry.config.get(), source);
+  return merged ? from(*merged) : merged.error();
+}
+
 void proxy_config_core::rebuild(subscriber_id id, time_point now) {
   auto& entry = proxies_.at(id);
-  const auto* record = entry.record ? &*entry.record : find_local(entry.proxy_id);
   recording_source source(watches_, entry.token, id);
   ++builds_;
-  const auto build =
-      record != nullptr && m::is_proxyless(*record) ? build_proxyless_config : build_config;
-  auto built = record == nullptr ? m::result<m::ProxyConfig>(entry.missing)
-                                 : build(*record, agent_, entry.config.get(), source);
+  auto built = build(entry, source);
   keep_watches(id, source.take_used());
   entry.has_unknown_input = std::ranges::any_of(
       entry.watches, [this](watch_id watch) { return watches_.state_of(watch).is_unknown(); });

@@ -113,6 +113,7 @@ class proxy_config_core {
   class recording_source;
 
   void outdate(subscriber_id id) { outdated_[id].clear(); }
+  m::result<m::ProxyConfig> build(const proxy& entry, watch_source& source) const;
   void rebuild(subscriber_id id, time_point now);
   bool patch(subscriber_id id, const std::set<watch_id>& changed, time_point now);
   bool patch_gateway(proxy& entry, watch_id changed);
@@ -131,7 +132,7 @@ class proxy_config_core {
   std::string epoch_;
   time_point agent_outdated_since_ = time_point::max();
   watch_table watches_;
-  std::unordered_map<std::string, m::NodeService> local_;
+  std::unordered_map<std::string, m::LocalProxy> local_;
   std::unordered_map<subscriber_id, proxy> proxies_;
   std::map<std::string, subscriber_id> by_key_;  // those of one proxy ID are adjacent
   std::unordered_map<query_id, waiter> waiters_;

@@ -148,7 +148,7 @@ class proxy_configs final : public io_actor<proxy_configs_actor> {
       : io_actor(config, thread),
         needs_(std::move(needs)),
         core_({needs_.datacenter, needs_.node, false, needs_.dns_domains, needs_.address,
-               needs_.locality},
+               needs_.locality, needs_.merges_central_config},
               needs_.random_seed),
         jitter_(static_cast<std::minstd_rand::result_type>(needs_.random_seed)) {}
 

@@ -23,6 +23,7 @@ struct proxy_configs_needs {
   std::vector<std::string> dns_domains = {};
   std::string address = {};  // advertised
   m::Locality locality = {};
+  bool merges_central_config = false;
   // Unset: the ACL default policy, which a client agent learns from its servers.
   std::optional<bool> default_allow;
   router_actor router;

@@ -16,6 +16,9 @@ bool has_guarded_sidecars(const std::string& service, const m::ServiceConfigEntr
   m::NodeService sidecar;
   sidecar.set_kind("connect-proxy");
   sidecar.mutable_proxy()->set_destination_service_name(service);
+  // A registration may set it.
+  (*sidecar.mutable_proxy()->mutable_config()->mutable_fields())["protocol"].set_string_value(
+      "grpc");
   return !m::extensions::extension_refusals(m::merge_central_config(sidecar, central),
                                             m::extensions::side::inbound)
               .empty();

@@ -6,6 +6,7 @@
 #include <tuple>
 #include <utility>
 
+#include "actors/proxy_config/connect_timeout.hpp"
 #include "actors/proxy_config/missing_input.hpp"
 #include "actors/proxy_config/remote_targets.hpp"
 #include "actors/runtime/spiffe_id.hpp"
@@ -159,6 +160,8 @@ void build_target(const m::ChainTarget& target, const upstream_origin& origin,
   out.set_spiffe_id(format_service_spiffe_id(origin.trust_domain, out.datacenter(), out.service()));
   out.set_prefers_locality(target.prioritize_by_locality().mode() == "failover" &&
                            m::is_located(origin.locality) && !uses_gateways(mode, out, origin));
+  if (out.prefers_locality())
+    shorten_connect_timeout(zoned_connect_timeout, origin.datacenter, out);
   const auto instances = mesh_instances(target, watches);
   const auto* health = require_for(out, instances, "its instances");
   if (health != nullptr)

@@ -166,10 +166,11 @@ void state_machine_state::answer_writers(std::vector<m::CommandResult>& results)
 
 void state_machine_state::on_subscribe(const m::SubscribeToChanges& request) {
   const auto sender = caf::actor_cast<caf::actor>(self_->current_sender());
-  if (!sender ||
-      std::ranges::any_of(subscribers_, [&](const subscriber& one) { return one.actor == sender; }))
+  if (!sender)
     return;
-  self_->monitor(sender);
+  // It replaces the sender's earlier subscription.
+  if (std::erase_if(subscribers_, [&](const subscriber& one) { return one.actor == sender; }) == 0)
+    self_->monitor(sender);
   subscribers_.push_back({sender, request});
 }
 

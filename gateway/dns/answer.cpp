@@ -434,14 +434,25 @@ class builder {
     std::iota(order_.begin(), order_.end(), 0U);
     drawn_ = found_.keeps_order() ? order_.size() : 0;
     is_by_source_ = messages::is_source_list(asked_.datacenter);
-    if (needs_.settings.prioritize_by_locality && !found_.of_query && !is_by_source_)
+    if (needs_.settings.prioritize_by_locality && !found_.ignores_locality && !found_.of_query &&
+        !is_by_source_)
       keep_nearest();
   }
 
+  // Only instances that would be in the answer without a preference count as healthy.
   void keep_nearest() {
+    const auto has_address = [this](const instance_ptr& it) {
+      return address_for(*it, question_.name).length != 0;
+    };
+    const bool lists_addresses =
+        question_.type != record_type::cname && std::ranges::any_of(found_.instances, has_address);
     messages::proximity_counts healthy;
-    for (const auto& each : found_.instances)
-      healthy.add(each->proximity);
+    for (const auto& each : found_.instances) {
+      if (each->weight > 0 &&
+          (question_.type == record_type::srv ||
+           (lists_addresses ? has_address(each) : is_alias(*each, question_.name))))
+        healthy.add(each->proximity);
+    }
     const auto radius = messages::preferred_radius(healthy, found_.registered);
     std::erase_if(order_, [&](auto at) { return found_.instances[at]->proximity > radius; });
   }

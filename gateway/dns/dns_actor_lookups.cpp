@@ -368,6 +368,7 @@ void dns_lane::ask_for_instances(const shared_lookup& sent) {
                          asked_.peer.empty());
   if (m::is_source_list(asked_.datacenter) && asked_.kind != asked_kind::virtual_ip)
     *query.mutable_options()->mutable_lookup() = lookup_options_of(asked_);
+  query.set_with_locality_mode(settings_.prioritize_by_locality);
   query.set_only_virtual_ip(asked_.kind == asked_kind::virtual_ip);
   if (query.only_virtual_ip())
     ask_by_cache(std::move(query), sent, digest_virtual{asked_.name});
@@ -483,6 +484,8 @@ lookup_result dns_lane::result_of(const lookup& sent, shared_findings rows,
   result.subject += static_cast<char>(is_query ? asked_kind::service : asked.kind);
   append_lower(result.subject, is_query ? result.rows->service : asked.name);
   result.is_whole = !is_query && asked.tag.empty() && asked.port.empty();
+  if (!is_query && !asked.tag.empty())
+    result.tag = tag_hash(asked.tag);
   return result;
 }
 

@@ -126,6 +126,9 @@ bool take_service(const CheckServiceNode& row, instance& to) {
       {node.node(), service.id(), service.address().empty() ? node.address() : service.address()},
       to.port);
   to.texts = meta_texts(node);
+  to.tags.resize(static_cast<std::size_t>(service.tags_size()));
+  std::ranges::transform(service.tags(), to.tags.begin(), tag_hash);
+  std::ranges::sort(to.tags);
   if (service.address().empty()) {
     take_lan_addresses(node.tagged_addresses(), to);
     if (!take_address(node.address(), to))
@@ -163,6 +166,10 @@ bool has_check(const CheckServiceNode& row, std::string_view status) {
                              [&](const auto& check) { return check.status() == status; });
 }
 
+std::uint64_t tag_hash(std::string_view tag) {
+  return std::hash<std::string>()(messages::folded(tag));
+}
+
 findings as_stale(findings rows, std::chrono::milliseconds age) {
   rows.stale_age = age;
   rows.digest.clear();  // revalidation must not return this copy
@@ -194,6 +201,7 @@ findings found_instances(const messages::ServiceHealth& answer, bool only_passin
                          std::string_view port, const messages::Locality& agent) {
   findings found;
   found.instances.reserve(static_cast<std::size_t>(answer.instances_size()));
+  found.ignores_locality = answer.ignores_locality();
   std::uint16_t source = 0;
   const Node* previous = nullptr;
   for (const auto& row : answer.instances()) {

@@ -33,6 +33,7 @@ struct instance {
   std::uint16_t source = 0;        // the rank of its datacenter or peer in the result
   std::vector<std::string> texts;  // of the node's meta, as TXT records have them
   std::uint64_t id = 0;  // a hash of its node, ID, address and port; the same in every lookup
+  std::vector<std::uint64_t> tags;  // sorted tag_hash() values
 };
 
 using instance_ptr = std::shared_ptr<const instance>;
@@ -56,11 +57,14 @@ struct findings {
   std::shared_ptr<const list_origin> origin;           // of a large service; see list_findings.hpp
 
   messages::proximity_counts registered;  // healthy or not
+  bool ignores_locality = false;          // the service has opted out
 
   bool is_empty() const { return instances.empty() && pointers.empty() && datacenters.empty(); }
   // One shuffle by the servers must not stand for all the responses of an outage.
   bool keeps_order() const { return of_recursor || (of_query && (is_sorted || !stale_age)); }
 };
+
+std::uint64_t tag_hash(std::string_view tag);
 
 findings as_stale(findings rows, std::chrono::milliseconds age);
 

@@ -44,6 +44,31 @@ std::vector<std::uint64_t> updated_ids(const std::vector<std::uint64_t>& before,
   return ids;
 }
 
+bool is_same_instance(const instance_ptr& one, const instance_ptr& other) {
+  return one->id == other->id && one->tags == other->tags;
+}
+
+// A prepared query may select by any of an instance's tags.
+void update_untagged(const lookup_result& older, instance_span changed,
+                     std::set<std::uint64_t>& untagged) {
+  if (!older.tag && !older.rows->of_query)
+    return;
+  std::unordered_map<std::uint64_t, const instance*> newer;
+  for (const auto& each : changed)
+    newer.emplace(each->id, each.get());
+  for (const auto& each : older.rows->instances) {
+    const auto found = newer.find(each->id);
+    if (found == newer.end())
+      continue;
+    const auto& tags = found->second->tags;
+    if (older.tag ? std::ranges::binary_search(tags, *older.tag)
+                  : std::ranges::includes(tags, each->tags))
+      untagged.erase(each->id);
+    else
+      untagged.insert(each->id);
+  }
+}
+
 std::size_t memory_of(const std::vector<std::string>& texts) {
   auto bytes = texts.capacity() * sizeof(std::string);
   for (const auto& text : texts)
@@ -55,7 +80,8 @@ std::size_t memory_of(instance_span instances) {
   std::size_t bytes = 0;
   for (const auto& each : instances)
     bytes += sizeof(instance) + each->host.capacity() + each->target.capacity() +
-             each->node.capacity() + memory_of(each->texts) + 2 * sizeof(each->id);
+             each->node.capacity() + memory_of(each->texts) +
+             (2 + each->tags.size()) * sizeof(each->id);
   return bytes;
 }
 
@@ -111,16 +137,17 @@ void last_results::replace(entry& kept, lookup_result result) {
   }
   // The usual case. A prepared query's position never changes, and its order always does.
   const bool is_unchanged = known.rows && is_same_subject && known.position == result.position &&
-                            kept.removed.empty() &&
-                            std::ranges::equal(removed, added, {}, &instance::id, &instance::id);
+                            kept.removed.empty() && kept.untagged.empty() &&
+                            std::ranges::equal(removed, added, is_same_instance);
   if (!is_unchanged) {
     auto ids = updated_ids(kept.ids, removed, added);
     // The end of a failover says nothing about the instances in the other datacenter.
     if (!is_same_subject && (!known.is_failover || (ids.empty() && !result.failover_failed)))
       correct_others(known.subject, {nullptr, result.as_of}, kept.ids, {});
-    correct_others(result.subject, result, kept.ids, ids);
+    correct_others(result.subject, result, kept.ids, ids, added);
     kept.ids = std::move(ids);
     kept.removed.clear();
+    kept.untagged.clear();
   }
   if (!is_same_subject) {
     unlink_subject(kept);
@@ -139,7 +166,8 @@ void last_results::replace(entry& kept, lookup_result result) {
 }
 
 void last_results::correct_others(const std::string& subject, const lookup_result& by,
-                                  const id_set& before, const id_set& present) {
+                                  const id_set& before, const id_set& present,
+                                  instance_span changed) {
   const auto others = by_subject_.find(subject);
   if (others == by_subject_.end())
     return;
@@ -160,6 +188,7 @@ void last_results::correct_others(const std::string& subject, const lookup_resul
         removed.push_back(id);
     }
     other->removed = std::move(removed);
+    update_untagged(theirs, changed, other->untagged);
   }
 }
 
@@ -190,7 +219,7 @@ std::optional<findings> last_results::find(std::string_view key,
     return std::nullopt;
   auto rows = as_stale(*kept->result.rows, age);
   std::erase_if(rows.instances, [kept](const instance_ptr& each) {
-    return std::ranges::binary_search(kept->removed, each->id);
+    return std::ranges::binary_search(kept->removed, each->id) || kept->untagged.contains(each->id);
   });
   return rows.is_empty() ? std::nullopt : std::optional(std::move(rows));
 }

@@ -7,6 +7,8 @@
 #include <list>
 #include <memory>
 #include <optional>
+#include <set>
+#include <span>
 #include <string>
 #include <string_view>
 #include <unordered_map>
@@ -28,6 +30,7 @@ struct lookup_result {
   bool is_whole = false;     // all of the subject's instances that the agent's token may see
   bool is_failover = false;  // not from the place that was asked, which has none
   bool failover_failed = false;
+  std::optional<std::uint64_t> tag = {};  // the tag_hash() that selected the rows
 };
 
 class last_results {
@@ -59,7 +62,8 @@ class last_results {
     std::string key;
     lookup_result result;
     id_set ids;
-    id_set removed;  // a subset of them
+    id_set removed;                    // a subset of them
+    std::set<std::uint64_t> untagged;  // those that have lost a tag by which they were selected
     std::size_t bytes = 0;
     std::size_t instance_bytes = 0;  // a part of them
     bool is_failing = false;
@@ -69,7 +73,7 @@ class last_results {
   entry* use(std::string_view key);
   void replace(entry& kept, lookup_result result);
   void correct_others(const std::string& subject, const lookup_result& by, const id_set& before,
-                      const id_set& present);
+                      const id_set& present, std::span<const instance_ptr> changed = {});
   void unlink_subject(const entry& kept);
   void erase(const entry& kept);
 

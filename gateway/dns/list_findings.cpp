@@ -58,6 +58,7 @@ class list_assembly {
     if (!found_.instances.empty())
       found_.place = origin_.place;
     found_.digest = digest;
+    found_.ignores_locality = head.ignores_locality();
     found_.origin = std::make_shared<const list_origin>(std::move(origin_));
     return std::move(found_);
   }

@@ -21,6 +21,8 @@ std::string subject_of(const TimelineEntry& entry) {
   const auto on_node = " on " + entry.node();
   if (kind == timeline_kinds::check)
     return "check " + entry.check_id() + (service.empty() ? "" : " of " + service) + on_node;
+  if (kind == timeline_kinds::tag)
+    return "tag " + entry.name() + " of " + service + on_node;
   if (kind == timeline_kinds::maintenance)
     return "maintenance of " + (service.empty() ? entry.node() : service + on_node);
   if (kind == timeline_kinds::session)

@@ -24,8 +24,10 @@ inline constexpr std::string_view maintenance = "maintenance";  // on, off
 inline constexpr std::string_view session = "session";          // ended
 // pending, establishing, active, failing, deleting, terminated, removed
 inline constexpr std::string_view peering = "peering";
+inline constexpr std::string_view tag = "tag";  // one that a check owns: set, unset, removed
 
-inline constexpr std::array all = {check, member, leader, server, maintenance, session, peering};
+inline constexpr std::array all = {check,       member,  leader,  server,
+                                   maintenance, session, peering, tag};
 
 }  // namespace timeline_kinds
 

@@ -1,5 +1,6 @@
 #include "messages/extensions/extension.hpp"
 
+#include <algorithm>
 #include <set>
 #include <string_view>
 
@@ -60,6 +61,13 @@ std::string first_invalid(const extension_list& all, Check check) {
       return fmt::format("invalid EnvoyExtensions[{}]: {}", i, why);
   }
   return {};
+}
+
+// Envoy skips an optional script on a TCP listener too.
+bool guards(const extension& one, const NodeService& service) {
+  return one.is_guard && one.is_for(service.kind()) &&
+         (one.is_required || one.name != lua_name || !one.defect.empty() ||
+          has_http_protocol(service));
 }
 
 std::string guard_defect(const extension& one) {
@@ -141,15 +149,22 @@ std::string validate_registered(const NodeService& service) {
   return first_error({validate_guards(all), first_invalid(all, mistake)});
 }
 
+bool has_http_protocol(const NodeService& service) {
+  return std::ranges::any_of(service.proxy().config().fields(), [](const auto& each) {
+    const auto protocol = folded(each.second.string_value());
+    return folded(each.first) == "protocol" && !protocol.empty() && protocol != "tcp";
+  });
+}
+
 std::vector<std::string> extension_refusals(const NodeService& service, side listeners) {
   std::vector<std::string> refusals;
   for (const auto& written : service.proxy().envoy_extensions()) {
     const auto one = read_extension(written);
-    if (!one.is_for(service.kind()))
+    if (!guards(one, service))
       continue;
     if (one.is_required)
       refusals.push_back("the required extension " + go_quote(one.name) + " needs Envoy");
-    else if (one.is_guard && one.listeners == listeners)
+    else if (one.listeners == listeners)
       refusals.push_back("the extension " + go_quote(one.name) +
                          " can deny requests and needs Envoy");
   }
@@ -158,7 +173,7 @@ std::vector<std::string> extension_refusals(const NodeService& service, side lis
 
 void warn_of_skipped(const NodeService& service, std::vector<std::string>& warnings) {
   for (const auto& written : service.proxy().envoy_extensions()) {
-    if (const auto one = read_extension(written); !one.is_guard || !one.is_for(service.kind()))
+    if (const auto one = read_extension(written); !guards(one, service))
       warnings.push_back("the extension " + go_quote(one.name) + " needs Envoy");
   }
 }

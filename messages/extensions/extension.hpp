@@ -45,6 +45,9 @@ std::string mistake_in(const extension& one, const std::string& service);
 // Both.
 std::string validate_registered(const NodeService& service);
 
+// Of its public listener.
+bool has_http_protocol(const NodeService& service);
+
 // For a data plane other than Envoy: why these listeners must stay closed.
 std::vector<std::string> extension_refusals(const NodeService& service, side listeners);
 // The extensions that it runs without.

@@ -44,6 +44,16 @@ void touch_instances_of_node(apply_context& batch, std::string_view node) {
     touch_instance(batch, row);
 }
 
+// For an instance that leaves its name. Streams show it with the spelling of its node's row, not of
+// its own.
+void tell_former_names(apply_context& batch, const NodeService& row, bool is_respelled) {
+  if (!batch.is_catalog_followed())
+    return;
+  const auto node = batch.txn().get<node_table>(node_table::key(row.node()));
+  if (node && (is_respelled || node->node() != row.node()))
+    batch.tell_respelled(row, node->node());
+}
+
 void touch_check(apply_context& batch, const HealthCheck& row,
                  const NodeService* instance = nullptr) {
   bump_catalog_table(batch, index_names::checks);
@@ -165,6 +175,10 @@ void put_node(apply_context& batch, const Node& row) {
     drop_from_indexes(txn, *before);
   else
     batch.counts().change_nodes(1);
+  if (before && before->node() != row.node()) {
+    for (const auto& each : services_of_node(txn, row.node()))
+      batch.tell_respelled(each, before->node());
+  }
   txn.put<node_table>(key, row);
   add_to_indexes(txn, row);
   bump_catalog_table(batch, index_names::nodes);
@@ -210,8 +224,11 @@ void put_service(apply_context& batch, const NodeService& row) {
   txn.put<service_table>(key, row);
   note_elsewhere(txn, row);
   batch.counts().change_service(before ? &*before : nullptr, &row);
+  note_tags(batch, before ? &*before : nullptr, &row);
   if (before) {
     touch_instance(batch, *before);
+    if (before->service() != row.service())
+      tell_former_names(batch, *before, folded(before->service()) == folded(row.service()));
     if (connect_target(*before) != connect_target(row))
       retire_connect_target_if_unused(batch, *before);
     if (before->service() != row.service())
@@ -232,8 +249,10 @@ void put_service(apply_context& batch, const NodeService& row) {
 
 void erase_service(apply_context& batch, const NodeService& row) {
   batch.txn().erase<service_table>(service_table::key(row.node(), row.id()));
+  tell_former_names(batch, row, false);
   drop_from_indexes(batch.txn(), row);
   batch.counts().change_service(&row, nullptr);
+  note_tags(batch, &row, nullptr);
   touch_instance(batch, row);
   retire_name_if_unused(batch, row.service());
   retire_connect_target_if_unused(batch, row);

@@ -12,7 +12,12 @@ void followed_catalog::note(const messages::NodeService& row) {
   noted_.insert({row.service(), row.node(), row.id()});
 }
 
+void followed_catalog::note_respelled(const messages::NodeService& row, const std::string& node) {
+  respelled_.insert({row.service(), node, row.id()});
+}
+
 void followed_catalog::absorb(const followed_catalog& part) {
+  respelled_.insert(part.respelled_.begin(), part.respelled_.end());
   noted_.insert(part.noted_.begin(), part.noted_.end());
 }
 
@@ -21,6 +26,10 @@ messages::CheckServiceNode followed_catalog::as_it_is(const transaction& txn,
   const auto row = txn.get<service_table>(service_table::key(name.node, name.id));
   if (row && folded(row->service()) == folded(name.service))
     return whole_instance(txn, *row);
+  return as_gone(name);
+}
+
+messages::CheckServiceNode followed_catalog::as_gone(const instance_name& name) {
   messages::CheckServiceNode gone;
   gone.set_is_gone(true);
   gone.mutable_node()->set_node(name.node);
@@ -41,6 +50,8 @@ void followed_catalog::tell(write_transaction& txn, catalog_counts& counts, std:
     if (told_bytes_ > messages::limits::recent_changes_bytes_max)
       into.lacks_catalog_rows = true;
   };
+  for (const auto& name : std::exchange(respelled_, {}))
+    add(topics::service(name.service), as_gone(name));
   for (const auto& name : std::exchange(noted_, {})) {
     if (!into.lacks_catalog_rows)
       add(topics::service(name.service), as_it_is(txn, name));

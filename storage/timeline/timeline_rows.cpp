@@ -1,11 +1,14 @@
 #include "storage/timeline/timeline_rows.hpp"
 
 #include <algorithm>
+#include <map>
 
 #include "messages/catalog/check_ids.hpp"
+#include "messages/catalog/owned_tags.hpp"
 #include "messages/catalog/timeline.hpp"
 #include "messages/limits/timeline.hpp"
 #include "messages/text/utf8.hpp"
+#include "storage/catalog/tables.hpp"
 #include "storage/meta.hpp"
 #include "storage/timeline/tables.hpp"
 
@@ -81,6 +84,20 @@ bool causes_no_worry(std::string_view state) {
   return state.empty() || state == "passing";
 }
 
+// -- check-owned tags ---------------------------------------------------------------
+
+// By service name and tag. A sidecar's tags only repeat those of its service.
+using tag_states = std::map<std::pair<std::string, std::string>, std::string_view>;
+
+tag_states tag_states_of(const messages::NodeService* row) {
+  tag_states states;
+  if (row == nullptr || row->kind() == "connect-proxy")
+    return states;
+  for (const auto& tag : messages::owned_tags(*row))
+    states[{row->service(), tag}] = messages::holds_tag(*row, tag) ? "set" : "unset";
+  return states;
+}
+
 // -- servers ------------------------------------------------------------------------
 
 std::string_view state_of(const RaftServer& server) {
@@ -149,6 +166,31 @@ void note_check(apply_context& batch, const HealthCheck* before, const HealthChe
         messages::utf8_front(kind == kinds::maintenance ? check.notes() : check.output(),
                              limits::timeline_text_bytes_max)));
   put_entry(batch, std::move(entry));
+}
+
+void note_tags(apply_context& batch, const messages::NodeService* before,
+               const messages::NodeService* now) {
+  if (!batch.has_time())
+    return;
+  auto earlier = tag_states_of(before);
+  auto states = tag_states_of(now);
+  for (const auto& [key, was] : earlier)
+    states.try_emplace(key, "removed");
+  for (const auto& [key, state] : states) {
+    if (earlier[key] == state)
+      continue;
+    const auto& row = now == nullptr ? *before : *now;
+    auto entry = entry_of(kinds::tag, earlier[key], state);
+    entry.set_node(row.node());
+    entry.set_service_id(row.id());
+    entry.set_service_name(key.first);
+    entry.set_name(std::string(messages::utf8_front(key.second, limits::timeline_text_bytes_max)));
+    const auto health =
+        batch.txn().get<check_table>(check_table::key(row.node(), messages::serf_health_id));
+    if (state == "unset" && health && health->status() == "critical")
+      entry.set_text("its node has failed");
+    put_entry(batch, std::move(entry));
+  }
 }
 
 void note_session_end(apply_context& batch, const Session& session, session_end how) {

@@ -13,6 +13,8 @@ namespace troupe::storage {
 // A check comes, changes or goes. Null: there was none before, or is none now.
 void note_check(apply_context& batch, const messages::HealthCheck* before,
                 const messages::HealthCheck* now);
+void note_tags(apply_context& batch, const messages::NodeService* before,
+               const messages::NodeService* now);
 
 struct session_end {
   enum class cause : std::uint8_t { destroyed, expired, node_left, check_failed, check_removed };

@@ -320,9 +320,9 @@ def test_other_data_planes_do_not_bypass_a_guard(agents, ends, tmp_path):  # noq
         ("web", lua("", "outbound", required=True)),
     ]:
         served_by(port, db)
-        extend(agent, name, extension, protocol="tcp")
+        extend(agent, name, extension, protocol="http" if extension == lua("") else "tcp")
         refused(port, db)
-        extend(agent, name, lua("", "outbound"), lua("", required=True, ProxyType="api-gateway"), protocol="tcp")
+        extend(agent, name, lua(""), lua("", "outbound"), lua("", required=True, ProxyType="api-gateway"), protocol="tcp")
     served_by(port, db)
 
     serve(ends, agent, "api", "one")

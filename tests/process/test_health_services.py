@@ -78,3 +78,15 @@ def test_hidden_instances_reach_no_page_and_no_stream(agents):
     assert stream.next().data == {"Node": "a", "ServiceID": "2", "ServiceName": "web"}
     for wrong in ("limit=0", "after=web", "passing=maybe", "peer=west", "dc=*"):
         assert agent.get(f"/v1/health/services?{wrong}").status == 400, wrong
+
+
+@pytest.mark.parametrize("path", ["service/web", "services"])
+def test_a_stream_drops_an_instance_whose_node_changes_to_a_hidden_case(agents, path):
+    agent = agents(config=DENY)
+    wait_for(lambda: ask(agent, "GET", "/v1/acl/token/self", ROOT).status == 200, what="the management token")
+    token = token_for(agent, 'service "web" { policy = "read" } node_prefix "h" { policy = "read" }')["SecretID"]
+    stream = events(agent, f"/v1/health/{path}?stream=changes", token)
+    assert stream.next().kind == "snapshot"
+    for node, kind in (("h12", "put"), ("h13", "put"), ("H13", "delete"), ("h13", "put")):
+        api(agent, "PUT", "catalog/register", {"Node": node, "Address": "192.0.2.1", "Service": {"Service": "web"}})
+        assert stream.next().kind == kind

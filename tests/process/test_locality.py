@@ -4,8 +4,8 @@ import pytest
 
 from support import dns
 from support.agent import wait_for
-from support.envoy_mesh import xds_agent
-from support.mesh_traffic import Mesh, api, entry, served_by, set_health
+from support.envoy_mesh import call, xds_agent
+from support.mesh_traffic import Mesh, api, caller_of, entry, served_by, set_health
 from support.ports import ports_of_its_own
 
 HERE = {"locality": {"region": "eu", "zone": "a"}}
@@ -81,3 +81,55 @@ def test_dns_prefers_the_zone_of_an_agent_with_the_setting(agents, each_zone):
     expect(client, {1, 2})
     register(0, each_zone, "passing")
     expect(client, {0})
+    entry(server, "service-resolver", "db", PrioritizeByLocality={"Mode": "none"})
+    expect(client, {0, 1, 2})
+    api(server, "DELETE", "config/service-resolver/db")
+    expect(client, {0})
+    for path in ("health/service/db?filter=Node.", "health/services?filter=Node.", "catalog/nodes?filter="):
+        assert len(api(server, "GET", path + "Locality.Zone==b")) == each_zone
+
+
+def test_dns_prefers_only_instances_that_can_answer(agents):
+    ports = ports_of_its_own()
+    agent = agents(port=ports["http"], config={"ports": ports, "dns_config": {"prioritize_by_locality": True}, **HERE})
+    drained = {"Address": "192.0.2.1", "Weights": {"Passing": 1, "Warning": 0}, "Check": {"TTL": "1h", "Status": "warning"}}
+    for name, near in {"six": {"Address": "fd00::1"}, "named": {"Address": "db.example.com"}, "drained": drained}.items():
+        api(agent, "PUT", "agent/service/register", {"Name": name, **near})
+        api(agent, "PUT", "agent/service/register", {"Name": name, "ID": f"far-{name}", "Address": "192.0.2.2", "Locality": {"Zone": "b"}})
+        wait_for(lambda name=name: len(api(agent, "GET", f"catalog/service/{name}")) == 2)
+        assert "192.0.2.2" in [each.value for each in dns.resolve(ports["dns"], f"{name}.service.consul").answers], name
+    assert [len(dns.resolve(ports["dns"], f"{name}.service.consul", dns.SRV).answers) for name in ("six", "drained")] == [1, 2]
+
+
+@pytest.mark.parametrize(
+    ("protocol", "zones"), [("tcp", "aab"), ("http", "aab"), ("tcp", "aaaaaabb"), ("http", "aaabb"), ("tcp", "aabbbb")]
+)
+def test_envoy_fails_no_call_when_its_zone_dies(agents, envoys, protocol, zones):
+    agent = xds_agent(agents, config=HERE)
+    entry(agent, "proxy-defaults", "global", PrioritizeByLocality={"Mode": "failover"}, Config={"protocol": protocol})
+    if len(zones) > 3:
+        entry(agent, "service-resolver", "db", Failover={"*": {"Service": "spare"}})
+    add, reached = (envoys.web, lambda port: call(port).app) if protocol == "http" else (envoys.service, caller_of)
+    *instances, critical = [add(agent, "db", ID=f"{zone}{n}", start=False, Locality={"Zone": zone}) for n, zone in enumerate(zones + "c")]
+    set_health(agent, critical, "fail")
+    for each in (*instances, critical):
+        Mesh.sidecar(envoys, agent, each)
+        wait_for(lambda each=each: "listens on" in envoys.log_of(each), 30)
+    port = envoys.service(agent, "web", ["db"]).to["db"]
+
+    def zones_reached(count):
+        return {(reached(port) or "-")[0] for _ in range(count)}
+
+    def kill(zone):
+        for each in instances:
+            if each.id[0] == zone:
+                each.proxy.kill()
+                each.proxy.wait()
+
+    wait_for(lambda: zones_reached(10) == {"a"}, 30, what="traffic within the zone")
+    kill("a")
+    assert zones_reached(40) == {"b"}
+    kill("b")
+    assert zones_reached(4) == {"-"}, "a critical instance gets nothing, even if all others are ejected"
+    Mesh.sidecar(envoys, agent, instances[0])
+    wait_for(lambda: reached(port) == "a0", 20, what="an ejected instance, as there is no other")

@@ -274,3 +274,17 @@ def test_a_services_certificate_is_no_nodes(sealed, agents):
     file.write_text(leaf["PrivateKeyPEM"] + leaf["CertPEM"])
     service = knows_the_pools_key(datacenter, agents, cert_file=str(file), key_file=str(file))
     wait_for(lambda: "a service's leaf certificate cannot be used" in service.get("/v1/catalog/nodes").text, what="why it asks in vain")
+
+
+def test_nodes_exclude_unresponsive_ones_if_their_servers_do(sealed):
+    def observers_after_join(name):
+        datacenter.join(name)
+        wait_for(lambda: name in names(datacenter), what=f"{name} in the catalog")
+        return {each["Name"] for each in datacenter.get(datacenter.first, "/v1/agent/members").json() if "troupe_observer" in each["Tags"]}
+
+    datacenter = sealed(uses=2)
+    assert observers_after_join("early") == {"first", "early"}
+    file = datacenter.folder / "first/troupe.secure.hcl"
+    file.write_text(file.read_text().replace("exclude_unresponsive_nodes = true", ""))
+    datacenter.operator("reload")
+    assert observers_after_join("late") == {"early"}

@@ -1,12 +1,16 @@
 """set_tags. plugged/test_postgres_promotion.py has the real database."""
 
+import signal
 import socket
 
 import pytest
 
-from support.access import run
+from support import dns
+from support.access import DENY, ROOT, ask, run, token_for
 from support.agent import wait_for
 from support.mesh_traffic import api
+from support.ports import free_port
+from support.problems import all_clear, problem
 
 ROLE = {"CheckID": "role", "TTL": "1h", "SetTags": ["primary"]}
 
@@ -115,3 +119,98 @@ def test_invalid_definitions_are_refused_with_the_cause(agents):
     ):
         response = agent.put(f"/v1/agent/{kind}/register", {"Name": "db", **body})
         assert response.status == 400 and cause in response.text, body
+
+
+@pytest.mark.parametrize("initial", [{}, {"Status": "passing"}], ids=["report", "initial status"])
+@pytest.mark.parametrize("how", ["crash", "pause"])
+def test_a_failed_primary_needs_a_new_report(agents, how, initial):
+    gossip = {"gossip_lan": {"probe_interval": "300ms", "probe_timeout": "200ms"}}
+    server = agents(config=gossip)
+    client = agents("-node=c1", f"-retry-join=127.0.0.1:{server.ports['serf_lan']}", server=False, config=gossip)
+    register(client, ROLE | initial, Connect={"SidecarService": {"Checks": [{"AliasService": "db"}]}})
+
+    def is_promoted():
+        api(client, "PUT", "agent/check/pass/role")
+        return api(server, "GET", "health/connect/db?passing&tag=primary")
+
+    wait_for(is_promoted, 60)
+    client.kill() if how == "crash" else client.pause()
+    wait_for(lambda: not api(server, "GET", "catalog/connect/db?tag=primary"), 60, what="the tag's removal")
+    assert "tag primary of db on c1: set -> unset" in run(server, "timeline", "-kind=tag", "-service=db").stdout
+    client.start() if how == "crash" else client.process.send_signal(signal.SIGCONT)
+    api(client, "PUT", "agent/service/update/db", {"AddTags": ["back"]})
+    (row,) = wait_for(lambda: api(server, "GET", "health/service/db?passing&tag=back"), 60, what="its return")
+    assert row["Service"]["Tags"] == ["pg", "back"]
+    wait_for(lambda: api(client, "GET", "agent/service/db")["Tags"] == ["pg", "back"], 30)
+    wait_for(is_promoted, 60)
+
+
+def test_changes_are_in_the_timeline_and_a_tag_without_a_holder_is_a_problem(agents):
+    agent = agents()
+    register(agent)
+    problem(agent, "tag_unheld", Severity="warning")
+    api(agent, "PUT", "agent/check/pass/role")
+    all_clear(agent)
+    api(agent, "PUT", "agent/check/fail/role")
+    problem(agent, "tag_unheld", Severity="critical", Title="No healthy instance of db has the tag primary")
+    agent.kill()
+    agent.start()
+    problem(agent, "tag_unheld", Severity="critical")
+    api(agent, "PUT", "agent/check/deregister/role")
+    all_clear(agent)
+    assert [each["Now"] for each in api(agent, "GET", "timeline?kind=tag")] == ["unset", "set", "unset", "removed"]
+
+
+def test_only_its_check_changes_a_tag(agents):
+    agent = agents()
+    register(agent, ROLE | {"SetTags": ["lead"]}, Tags=["lead"])
+    api(agent, "PUT", "agent/check/register", {"ID": "role", "Name": "role", "ServiceID": "db", "TTL": "1h", "SetTags": ["leader"]})
+    assert api(agent, "GET", "agent/service/db")["Tags"] == []
+    for change in ("AddTags", "RemoveTags"):
+        response = agent.put("/v1/agent/service/update/db", {change: ["Leader"]})
+        assert response.status == 409 and 'follows the check "role"' in response.text
+
+
+def test_stale_dns_omits_a_primary_that_is_known_to_be_demoted(agents):
+    server, port = agents(), free_port()
+    client = agents("-node=c1", f"-dns-port={port}", f"-retry-join=127.0.0.1:{server.ports['serf_lan']}", server=False)
+    api(server, "POST", "query", {"Name": "writer", "Service": {"Service": "db", "Tags": ["primary"]}})
+
+    def resolved(name):
+        return {each.value for each in dns.resolve(port, f"{name}.consul").answers}
+
+    register(client, ROLE | {"Status": "passing"}, Address="192.0.2.2")
+    for name in ("primary.db.service", "writer.query", "pg.db.service"):
+        wait_for(lambda name=name: resolved(name) == {"192.0.2.2"}, what=name)
+    api(client, "PUT", "agent/check/fail/role")
+    expect(server, ["pg"])
+    register(server, ROLE | {"Status": "passing"}, Address="192.0.2.1")
+    wait_for(lambda: len(resolved("db.service")) == 2)
+    server.kill()
+    wait_for(lambda: resolved("pg.db.service") == {"192.0.2.2"}, 30, what="a stale answer for a tag that it has kept")
+    for name in ("primary.db.service", "writer.query"):
+        wait_for(lambda name=name: dns.resolve(port, f"{name}.consul").code == dns.SERVFAIL, 30, what=f"no answer for {name}")
+
+
+def test_a_primary_keeps_its_tag_with_a_minimal_or_deleted_agent_token(agents):
+    gossip = {"gossip_lan": {"suspicion_mult": 300}}
+    server = agents(config=DENY | gossip)
+    wait_for(lambda: ask(server, "GET", "/v1/acl/token/self", ROOT).status == 200, what="the management token")
+    token = token_for(server, 'node "c1" { policy = "write" }')
+    config = gossip | {"acl": {"enabled": True, "tokens": {"agent": token["SecretID"]}}}
+    client = agents("-node=c1", f"-retry-join=127.0.0.1:{server.ports['serf_lan']}", server=False, config=config)
+    wait_for(lambda: api(server, "GET", "health/node/c1"))
+    register(client)
+    api(client, "PUT", "agent/check/pass/role")
+    expect(server, ["pg", "primary"])
+    client.kill()
+    client.start()
+    api(client, "PUT", "agent/service/update/db", {"AddTags": ["back"]})
+    expect(server, ["pg", "back", "primary"])
+    assert "set" not in [each["Was"] for each in api(server, "GET", "timeline?kind=tag")]
+
+    api(server, "DELETE", f"acl/token/{token['AccessorID']}")
+    wait_for(lambda: "failed to read the catalog" in client.log_text(), 30)
+    # As the leader does when the node fails.
+    api(server, "PUT", "catalog/register", {"Node": "c1", "SkipNodeUpdate": True, "Service": {"Service": "db"}})
+    wait_for(lambda: api(client, "PUT", "agent/check/pass/role") or api(server, "GET", "catalog/service/db?tag=primary"), 30, every=0.2)

@@ -261,3 +261,15 @@ def test_a_replica_is_shown_while_the_primary_is_down(tab, agents):
     other.review()
     other.accept()
     other.shows("Not saved", '"http"')
+
+
+def test_a_change_of_extensions_warns_of_closed_sidecars(tab):
+    script = {"Name": "builtin/lua", "Arguments": {"Listener": "inbound", "Script": "function envoy_on_request(r) end -- first"}}
+    tab.api("config", {"Kind": "service-defaults", "Name": "guarded", "Meta": {"owner": "first-team"}, "EnvoyExtensions": [script]})
+    tab.open("#/config/service-defaults/guarded", "first-team")
+    for text, warns in (("first-team", False), ("-- first", True)):
+        tab.replace(tab.editor_text().replace(text, "-- second"))
+        tab.review()
+        assert ("This change can close sidecars" in tab.run("document.querySelector('dialog[open]').textContent")) == warns
+        tab.accept()
+        tab.lacks("Unsaved changes")

@@ -12,8 +12,9 @@ from support import dns
 from support.access import DENY, ROOT, ask, token_for
 from support.agent import BINARY, wait_for
 from support.datacenter import datacenter
-from support.mesh_traffic import api
+from support.mesh_traffic import api, entry
 from support.ports import free_port
+from support.seeded_faults import configure
 from support.ui import UI_FLAG
 
 # Gossip is too slow to fail a node during a test.
@@ -61,8 +62,7 @@ def join(agents, server, names, settings=lambda name: {}):
 
 
 def restart(agent, **settings):
-    file = agent.home / "agent.json"
-    file.write_text(json.dumps(json.loads(file.read_text()) | settings))
+    configure(agent, **settings)
     agent.start()
 
 
@@ -197,3 +197,59 @@ def test_timing_out_of_range_is_refused(key, value, tmp_path):
     done = subprocess.run([BINARY, "validate", tmp_path / "a.json"], capture_output=True, text=True, check=False)
     assert done.returncode == 1
     assert f"{key} must be between" in done.stderr
+
+
+def test_the_last_instance_of_a_tag_or_subset_stays_and_a_service_can_opt_out(agents):
+    server = agents(config=ON | METRICS)
+    hung, other = join(agents, server, "ab")
+    entry(server, "service-resolver", "api", Subsets={"new": {"Filter": "Service.Meta.version == 2"}})
+    for client, tag, version in ((hung, "primary", "2"), (other, "replica", "1")):
+        register(client, "db", Tags=[tag])
+        register(client, "api", Meta={"version": version}, Connect={"SidecarService": {"Checks": [PASSING]}})
+        register(
+            client, "cache", Meta={"exclude-unresponsive": "false"}, Connect={"SidecarService": {"Checks": [PASSING], "Meta": {"a": "b"}}}
+        )
+        register(client, "shard", Meta={"version": version})
+        register(client, "writer", Tags=["replica"] * (client is other))
+    for name, selector in {"shard": {"ServiceMeta": {"version": "2"}}, "writer": {"Tags": ["!replica"]}}.items():
+        api(server, "POST", "query", {"Name": name, "Service": {"Service": name, **selector}})
+    paths = ("service/db", "connect/api", "service/cache", "connect/cache", "service/shard", "service/writer")
+    wait_for(lambda: all(len(nodes(server, path)) == 2 for path in paths), 30)
+    wait_until_observed(server, hung, other)
+    hung.pause()
+    expect(server, "b")
+    assert [nodes(server, path) for path in paths] == [{"a", "b"}] * 6
+    api(server, "DELETE", "config/service-resolver/api")
+    register(other, "db", Tags=["replica", "PRIMARY"])
+    wait_for(
+        lambda: [nodes(server, path) for path in paths] == [{"b"}] * 2 + [{"a", "b"}] * 4, 30, what="exclusions, once they can be spared"
+    )
+
+
+def test_the_setting_reloads_and_an_operator_ends_an_exclusion(agents):
+    off = {"exclude_unresponsive_nodes": False}
+    server = agents(config=ON | METRICS | off)
+    hung, other = join(agents, server, "ab", lambda _: off)
+    register(hung, "db")
+
+    def reload(agent, is_on):
+        configure(agent, exclude_unresponsive_nodes=is_on, exclusion_timeout="800ms")
+        assert "x-troupe-restart-required" not in agent.put("/v1/agent/reload").headers
+
+    for each in (server, hung, other):
+        reload(each, True)
+    wait_until_observed(server, hung, other)
+    hung.pause()
+    expect(server, "b")
+    api(server, "PUT", "catalog/deregister", {"Node": "a", "CheckID": "_node_unresponsive:web"})
+    register(other, "db")
+    wait_for(lambda: exclusions(server, "db"), 30, what="a later plan")
+    assert nodes(server) == {"a", "b"}
+
+    hung.process.send_signal(signal.SIGCONT)
+    wait_for(lambda: gauge(server, "nodes") == 0, 60, what="the end of the verdict")
+    hung.pause()
+    expect(server, "b")
+    assert "got no response from node a. It has failed repeatedly" in exclusions(server)["a"]["Output"]
+    reload(server, False)
+    expect(server, "a", "b")

@@ -34,7 +34,14 @@ USE_PROGRAMS = "crashes disk_errors every_message exceptions fleet key_metrics o
 QUICK = "start blocking sessions client_agent health_checks config_entries write_permissions acl_commands dns_queries joining"
 SLOW_UNIT_TESTS = r"clusters_under_faults|simulation_gossip_test|gossip_member_(pool|serf)_test"
 SEEDED = "read_properties envoy_properties data_integrity every_input every_message"
-LONG_RUNS = {"PROPERTY_STEPS": "800", "INPUT_SECONDS": "300", "DAY_SECONDS": "300", "CHAOS_RUNS": "30", "CHAOS_SECONDS": "120"}
+LONG_RUNS = {
+    "PROPERTY_STEPS": "800",
+    "INPUT_SECONDS": "300",
+    "DAY_SECONDS": "300",
+    "CHAOS_RUNS": "30",
+    "CHAOS_SECONDS": "120",
+    "GUARD_RUNS": "20",
+}
 SIMULATED_CLUSTERS = 5000
 SIMULATED_REQUEST_RUNS = 2000
 SIMULATE_REQUESTS = BUILD / "tests/simulation/requests/simulate_requests"
@@ -128,13 +135,14 @@ def request_simulation_jobs(seed):
 
 def seeded_jobs(seed):
     environment = LONG_RUNS | {f"{name}_SEED": str(seed) for name in ("PROPERTY", "DAMAGE", "INPUT", "DAY")}
-    environment["CHAOS_SEED"] = str(seed * 1000)
+    environment["CHAOS_SEED"] = environment["GUARD_SEED"] = str(seed * 1000)
     long = {"section": "seeds", "environment": environment, "needs": PROGRAMS, "timeout": 3600, "alone": True}
     with_last_release = {"needs": (*PROGRAMS, f"build {list(RELEASES)[-1]}")}
     return [
         *simulation_jobs(seed),
         *request_simulation_jobs(seed),
         Pytest(**long, detail="process", arguments=process_files(SEEDED), workers=CORES),
+        Pytest(**long, detail="guards", arguments=sorted(TESTS.glob("process/*_guards_by_seed.py")), as_root=True, workers=CORES),
         Pytest(**long, detail="day", arguments=[TESTS / "faults/test_day.py"], as_root=True),
         Pytest(**long | with_last_release, detail="chaos", arguments=[TESTS / "faults/test_chaos.py"], as_root=True, workers=CORES),
     ]

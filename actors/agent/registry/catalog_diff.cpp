@@ -91,7 +91,7 @@ void compare_services(local_state& state, const messages::NodeServices& catalog)
     }
     if (own->enable_tag_override())
       state.adopt_tags(row.id(), row.tags());
-    state.mark_service(row.id(), same(*own, row));
+    state.mark_service(row.id(), same(state.catalog_service(row.id()), row));
   }
   for (const auto& [id, entry] : state.services()) {
     if (!seen.contains(id))
@@ -238,7 +238,7 @@ void add_registrations(const local_state& state, const Node& node, std::vector<s
       continue;
     const auto& entry = state.services().at(id);
     auto request = registration(state, node);
-    *request.mutable_service() = entry.service;
+    *request.mutable_service() = state.catalog_service(id);
     steps.push_back(registration_step(state, std::move(request), entry.credential,
                                       {{sync_item::service, id, entry.sync.version}}));
     const auto accompanying = checks_sent_with(state, id);

@@ -22,7 +22,7 @@ void central_config_core::follow(const std::string& id, messages::ServiceConfigQ
   auto& added = watches_.add(id, {});
   added.query = std::move(query);
   added.asking = std::move(asking);
-  added.is_pending = added.blocks_sync = !servers_lack_query_;
+  added.is_pending = added.blocks_sync = added.is_unknown = !servers_lack_query_;
 }
 
 void central_config_core::forget(const std::string& id) {
@@ -35,7 +35,7 @@ bool central_config_core::on_response(const std::string& id, std::uint64_t ticke
   bool counts = false;
   watches_.finish(id, ticket, [&](watch& entry) {
     entry.on_response(position);
-    entry.is_pending = entry.blocks_sync = servers_lack_query_ = false;
+    entry.is_pending = entry.blocks_sync = entry.is_unknown = servers_lack_query_ = false;
     counts = true;
   });
   return counts;
@@ -52,6 +52,7 @@ central_config_core::failed central_config_core::on_failure(const std::string& i
       return entry.resend();
     servers_lack_query_ = servers_lack_query_ || is_unknown;
     entry.caller = 0;
+    entry.is_unknown = !is_unknown && (entry.is_unknown || is_denied);
     entry.is_pending = false;
     if (entry.sent_in_touch || is_denied || is_unknown)
       entry.blocks_sync = false;
@@ -84,6 +85,11 @@ central_config_core::output central_config_core::take_output(time_point now, boo
 bool central_config_core::is_pending(const std::string& id) const {
   const auto* found = watches_.find(id);
   return found != nullptr && found->is_pending;
+}
+
+bool central_config_core::is_unknown(const std::string& id) const {
+  const auto* found = watches_.find(id);
+  return found != nullptr && found->is_unknown;
 }
 
 bool central_config_core::has_pending() const {

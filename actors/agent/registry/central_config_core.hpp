@@ -55,6 +55,8 @@ class central_config_core {
   // The record is not sent to the catalog yet, lest it replace a merged one. Unlike is_pending()
   // this lasts while the servers are unreachable.
   bool blocks_sync(const std::string& id) const;
+  // It has had no response, or was denied since.
+  bool is_unknown(const std::string& id) const;
 
  private:
   struct watch : follower<> {
@@ -66,6 +68,7 @@ class central_config_core {
     bool is_pending = true;
     bool blocks_sync = true;
     bool sent_in_touch = false;
+    bool is_unknown = true;
   };
 
   follower_table<std::string, watch> watches_;

@@ -169,6 +169,10 @@ caf::result<m::Done> local_registry_state::on_register_check(const m::RegisterCh
     return to_caf(allowed.error());
   const sync_credential credential{.token =
                                        registering_token(request.context(), definition.token())};
+  if (const auto* replaced = state_->find_check(planned->shown.check_id())) {
+    if (auto unlisted = unlist_tags_of(*replaced, request.context(), definition); !unlisted)
+      return to_caf(unlisted.error());
+  }
   if (auto kept = keep(*planned, credential); !kept)
     return to_caf(kept.error());
   apply(*planned, credential, by_api);
@@ -211,6 +215,10 @@ caf::result<m::Done> local_registry_state::on_ttl_report(const m::UpdateTtlCheck
   self_->send(found->second.handle, std::move(to_prober));
   take_result(*check, report.status(), output);
   keep_report(id);
+  if (check->sets_tags()) {
+    resend_unseen_tags(*check);
+    turn();
+  }
   return m::Done{};
 }
 

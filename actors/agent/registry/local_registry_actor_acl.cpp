@@ -141,6 +141,15 @@ local_registry_state::contexts local_registry_state::contexts_for(
   return {context_of_node(), by_default};
 }
 
+// A proxy often outlives the token that registered it.
+local_registry_state::contexts local_registry_state::central_config_readers(
+    const std::string& id) const {
+  auto found = contexts_for(state_->credential_of(id));
+  if (found.front().token_only())
+    found.push_back(context_of_node());
+  return found;
+}
+
 local_registry_state::contexts local_registry_state::contexts_for(const sync_step& step) const {
   const auto& registration = step.command.register_();
   if (step.command.has_register_() && !registration.has_service() && registration.checks().empty())

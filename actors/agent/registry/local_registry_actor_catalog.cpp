@@ -30,10 +30,6 @@ bool reached_no_leader(errc code) {
   return code == errc::no_leader || code == errc::not_sent;
 }
 
-state_position origin_of(const m::QueryMeta& meta) {
-  return {meta.cluster_id(), meta.generation(), meta.restored()};
-}
-
 // When the leader registered the node; 0 if it has not. A watch can miss the node's removal, but
 // this index differs afterwards.
 std::uint64_t join_index_of(const m::HealthChecks& catalog) {
@@ -137,6 +133,7 @@ void local_registry_state::turn() {
 
 // The checks first: what changes between the two is news to the watch, which begins there.
 void local_registry_state::read_catalog() {
+  health_read_at_ = 0;  // an index may go back, and this read is newer than all before it
   auto query = as_this_node<m::NodeChecksQuery>();
   query.set_node(settings_.node.node());
   self_->request(needs_.router, timeout_after_hold(catalog_margin), std::move(query))
@@ -151,10 +148,11 @@ void local_registry_state::read_catalog_services(m::HealthChecks checks) {
       .then(
           [this, checks = std::move(checks)](const m::NodeServices& services) {
             note_servers_reached();
+            note_node_health(checks, services);
             // Else they may be for another node, which lives under this name.
             if (services.node().id() == settings_.node.id()) {
               carry_out_orders(checks);
-              adopt_statuses(checks);
+              adopt_statuses(checks, services);
             }
             compare_with_catalog(*state_, settings_.node, services, checks);
             // An insufficient token should show now, not when a check first fails.
@@ -182,12 +180,26 @@ void local_registry_state::catalog_unread(const caf::error& why) {
     core_->on_no_leader();
   if (!means_outage(from_caf(why)))
     note_servers_reached();
+  const bool is_denied = from_caf(why).code == errc::forbidden &&
+                         from_caf(why).reason != m::error_reason::acl_unavailable;
+  if (is_denied)
+    failures_.on_denial();
+  else
+    failures_.on_outage();
   core_->on_catalog(false, needs_.cluster_nodes(), now());
+  for (const auto& [id, check] : state_->checks()) {
+    if (is_denied && check.shown.type() != "ttl")
+      resend_unseen_tags(check);
+  }
   // An invalid agent token must not hold up services that have tokens of their own.
   if (from_caf(why).code == errc::forbidden && !name_is_taken_ &&
       !pending_steps(*state_, settings_.node).empty())
     core_->on_local_change();
   turn();
+}
+
+state_position local_registry_state::origin_of(const m::QueryMeta& meta) {
+  return {meta.cluster_id(), meta.generation(), meta.restored()};
 }
 
 void local_registry_state::note_seen(const m::HealthChecks& catalog) {
@@ -211,8 +223,8 @@ void local_registry_state::watch_catalog() {
       .then(
           [this](const m::HealthChecks& checks) {
             catalog_watch_.on_response(position_of(checks.meta()));
-            // A restored or replaced state may have other services, too.
-            const bool is_another = origin_of(checks.meta()) != origin_;
+            // After a failure or a restore, the services may differ too.
+            const bool is_another = note_node_health(checks) || origin_of(checks.meta()) != origin_;
             const bool is_news = is_another || orders_.has_new(checks) ||
                                  join_index_of(checks) != seen_join_index_ ||
                                  !shows_checks(*state_, checks, seen_checks_);
@@ -224,6 +236,7 @@ void local_registry_state::watch_catalog() {
           },
           [this](const caf::error& why) {
             catalog_watch_.on_failure(from_caf(why), now());
+            failures_.on_outage();
             core_->on_unwatched(now());
             turn();
           });
@@ -234,6 +247,10 @@ void local_registry_state::send_changes() {
   sending_.steps = pending_steps(*state_, settings_.node);
   if (!sending_.steps.empty())
     watched_digest_.clear();  // the same rows would now mean that the write was undone
+  for (auto& step : sending_.steps) {
+    if (!m::owned_tags(step.command.register_().service()).empty())
+      step.command.mutable_register_()->set_tag_fence(failures_.fence());
+  }
   sending_.left = join_steps(sending_.steps);
   sending_.needs_second_round = needs_second_round(*state_);
   sending_.with_acls = state_->acls_enabled();

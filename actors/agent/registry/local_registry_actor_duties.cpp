@@ -101,11 +101,11 @@ void local_registry_state::apply(const planned_check& planned, const sync_creden
   if (origin == definition_origin::configuration)
     forget_file(&registry_store::remove_definition, id);
   const auto* check = state_->find_check(id);
-  if (is_new && check->shown.type() == "ttl")
+  if (is_new && check->shown.type() == "ttl" && (is_restoring_ || !check->sets_tags()))
     restore_report(*check);
   if (is_restoring_)
     await_first_result(*check);
-  else if (check->shown.type() == "ttl")
+  else if (check->shown.type() == "ttl" && !check->sets_tags())
     forget_startup_check(id);
   if (!keeps_prober)
     start_prober(*check);

@@ -82,7 +82,8 @@ void local_registry_state::keep_report(const std::string& check_id) {
   if (const auto prefix = output.find(": "); check->sets_tags() && prefix != std::string::npos)
     output.erase(0, prefix + 2);
   const stored_check_state kept{check_id, check->status(), std::move(output),
-                                needs_.unix_now_ns() + check->definition.ttl()};
+                                needs_.unix_now_ns() + check->definition.ttl(),
+                                check->sets_tags() ? failures_.fence() : 0};
   if (auto saved = store_->save(kept); !saved)
     log::warn("agent: failed to persist the state of check {}: {}", check_id, saved.error().detail);
 }

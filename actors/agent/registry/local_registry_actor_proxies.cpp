@@ -29,7 +29,7 @@ void local_registry_state::follow_proxies() {
       sync_contexts_.erase(id);
     } else if (settings_.central_service_config) {
       central_.follow(id, m::central_config_query(state_->registered_service(id)),
-                      contexts_for(state_->credential_of(id)));
+                      central_config_readers(id));
     }
     state_->hold_service(id, central_.blocks_sync(id));
   }
@@ -89,10 +89,10 @@ void local_registry_state::query_central_config(const std::string& id,
 }
 
 void local_registry_state::on_central_config(const std::string& id, bool is_changed) {
+  unreported_.insert(id);
   const bool is_released = state_->is_held(id) && !central_.blocks_sync(id);
   if (is_released) {
     state_->hold_service(id, false);
-    unreported_.insert(id);
     for (auto& waiter : change_waiters_) {
       if (waiter.held.erase(id) != 0)
         waiter.round = rounds_ + 1;
@@ -100,7 +100,6 @@ void local_registry_state::on_central_config(const std::string& id, bool is_chan
   }
   if (is_changed) {
     note_ports(id);
-    unreported_.insert(id);
     exposed_->note_proxy(id);
     answer_waiters();
   }
@@ -126,7 +125,7 @@ m::LocalProxy local_registry_state::local_proxy(const std::string& id) const {
   exposed_->add_paths(*proxy.mutable_service());
   if (const auto lost = ports_->conflicts().find(id); lost != ports_->conflicts().end())
     proxy.set_refusal(lost->second.text(true));
-  proxy.set_lacks_central_config(central_.blocks_sync(id));
+  proxy.set_lacks_central_config(central_.is_unknown(id));
   *proxy.mutable_registered() = state_->registered_service(id).proxy();
   const auto candidates = contexts_for(state_->credential_of(id));
   *proxy.mutable_caller() = candidates.front();

@@ -16,24 +16,15 @@ constexpr std::chrono::milliseconds early_run_spacing{2};
 // From the first contact with a server. Ends the wait of aliases that mirror each other.
 constexpr std::chrono::seconds startup_duration{30};
 
-// Not if the node has failed since: another instance may have taken its role.
-bool still_has_tags(const m::CheckDefinition& check, const m::HealthCheck& row,
-                    const m::HealthChecks& catalog) {
-  const auto serf = std::ranges::find(catalog.checks(), std::string(m::serf_health_id),
-                                      &m::HealthCheck::check_id);
-  return serf != catalog.checks().end() && serf->status() == "passing" &&
-         serf->modify_index() <= std::max(serf->create_index(), row.modify_index()) &&
-         std::ranges::all_of(check.set_tags(), [&](const auto& tag) {
-           return std::ranges::count(row.service_tags(), tag) > 0;
-         });
-}
-
 }  // namespace
 
 // A TTL check has its persisted report, and one with `status` asks for that until its first run.
+// Neither gives a tag: the node may have failed since.
 void local_registry_state::await_first_result(const local_state::check_entry& check) {
   const auto& id = check.shown.check_id();
-  if (check.shown.type() == "ttl" || m::is_maintenance(id) || check.status() != "critical")
+  if (check.sets_tags() && check.status() == "passing")
+    state_->update_check(id, "critical", "no result yet", now());
+  else if (check.shown.type() == "ttl" || m::is_maintenance(id) || check.status() != "critical")
     return;
   early_runs_.emplace(id, now() + early_run_spacing * static_cast<int>(early_runs_.size()));
   awaited_.insert(id);
@@ -64,7 +55,7 @@ void local_registry_state::start_held_probers() {
 std::optional<std::chrono::nanoseconds> local_registry_state::early_run_of(
     const std::string& check_id) const {
   const auto found = early_runs_.find(check_id);
-  if (found == early_runs_.end() ||
+  if (found == early_runs_.end() || state_->find_check(check_id)->shown.type() == "ttl" ||
       (state_->aliases().contains(check_id) && !awaited_.contains(check_id)))
     return std::nullopt;
   return std::max<std::chrono::nanoseconds>(found->second - now(), {});
@@ -76,7 +67,8 @@ void local_registry_state::forget_startup_check(const std::string& check_id) {
 }
 
 // The prober always reports its first result, which replaces the adopted status.
-void local_registry_state::adopt_statuses(const m::HealthChecks& catalog) {
+void local_registry_state::adopt_statuses(const m::HealthChecks& catalog,
+                                          const m::NodeServices& services) {
   for (const auto& row : catalog.checks()) {
     if (!awaited_.contains(row.check_id()) ||
         (row.status() != "passing" && row.status() != "warning"))
@@ -88,8 +80,11 @@ void local_registry_state::adopt_statuses(const m::HealthChecks& catalog) {
       continue;
     if (!own.sets_tags())
       state_->update_check(row.check_id(), row.status(), row.output(), now());
-    else if (still_has_tags(own.definition, row, catalog))
-      state_->update_check(row.check_id(), "passing", "as before the agent's restart", now());
+  }
+  for (const auto& id : awaited_) {
+    if (const auto& own = *state_->find_check(id);
+        own.sets_tags() && !(is_local_alias(own.definition) && alias_target_has_failed(own)))
+      adopt_tags_of(own, catalog, services);
   }
 }
 
@@ -108,7 +103,7 @@ bool local_registry_state::alias_must_wait(const local_state::check_entry& alias
   if (is_restoring_ || awaited_.empty())
     return is_restoring_;
   const auto lacks_result = [&](const auto* check) {
-    return check != &alias && awaited_.contains(check->shown.check_id());
+    return check != &alias && !check->sets_tags() && awaited_.contains(check->shown.check_id());
   };
   return !alias_target_has_failed(alias) &&
          std::ranges::any_of(state_->checks_about(alias.definition.alias_service()), lacks_result);

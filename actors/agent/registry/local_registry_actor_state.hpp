@@ -3,7 +3,7 @@
 // _files has what outlives the process, _catalog anti-entropy, _configured what the configuration
 // names, _orders what nodes tell each other to do, _acl permissions and tokens, _proxies central
 // configuration, _updates changes of tags and metadata, _startup the first results of checks,
-// _ports the owners of ports.
+// _ports the owners of ports, _tags the tags that checks own.
 #pragma once
 
 #include <atomic>
@@ -26,6 +26,7 @@
 #include "actors/agent/registry/joined_steps.hpp"
 #include "actors/agent/registry/local_registry_actor.hpp"
 #include "actors/agent/registry/local_state.hpp"
+#include "actors/agent/registry/node_failures.hpp"
 #include "actors/agent/registry/orders.hpp"
 #include "actors/agent/registry/port_owners.hpp"
 #include "actors/agent/registry/registry_store.hpp"
@@ -131,6 +132,7 @@ class local_registry_state {
   // In the order in which they are tried; never empty.
   contexts contexts_for(const sync_credential& credential) const;
   contexts contexts_for(const sync_step& step) const;
+  contexts central_config_readers(const std::string& id) const;
   contexts alias_readers(const local_state::check_entry& alias) const;
   void report_denied(const sync_mark& mark, const std::string& why);
 
@@ -162,11 +164,23 @@ class local_registry_state {
   m::result<std::set<std::string>> apply_update(const m::RequestContext& context,
                                                 const std::string& id,
                                                 const m::ServiceUpdate& update);
-  m::result<void> unlist_tags_of(const local_state::check_entry& check,
-                                 const m::RequestContext& context);
+
   m::result<m::NodeService> plan_update(const caller& who, const std::string& id,
                                         const m::ServiceUpdate& update) const;
   m::result<void> keep_updated(const std::string& id, const services_by_id& updated);
+
+  // -- tags that checks own --------------------------------------------------------
+  // `successor`: the definition that replaces the check, if any.
+  m::result<void> unlist_tags_of(const local_state::check_entry& check,
+                                 const m::RequestContext& context,
+                                 const m::CheckDefinition& successor = {});
+  m::result<void> refuse_owned_tags(const std::string& id, const m::ServiceUpdate& update) const;
+  void adopt_tags_of(const local_state::check_entry& check, const m::HealthChecks& catalog,
+                     const m::NodeServices& services);
+  // True: the leader may have removed tags.
+  bool note_node_health(const m::HealthChecks& catalog, const m::NodeServices& services = {});
+  void resend_unseen_tags(const local_state::check_entry& check);
+  void await_newer_result(const local_state::check_entry& check);
 
   // -- orders from node to node --------------------------------------------------
 
@@ -214,7 +228,7 @@ class local_registry_state {
   void note_servers_reached();
   std::optional<std::chrono::nanoseconds> early_run_of(const std::string& check_id) const;
   void forget_startup_check(const std::string& check_id);
-  void adopt_statuses(const m::HealthChecks& catalog);
+  void adopt_statuses(const m::HealthChecks& catalog, const m::NodeServices& services);
   bool is_local_alias(const m::CheckDefinition& check) const;
   bool alias_target_has_failed(const local_state::check_entry& alias) const;
   bool alias_must_wait(const local_state::check_entry& alias) const;
@@ -262,6 +276,7 @@ class local_registry_state {
                    const m::RequestContext& context);
   void on_not_proposed(const caf::error& why, const step_group& group);
   void on_denied(const sync_step& step, const std::string& why);
+  static state_position origin_of(const m::QueryMeta& meta);
   void note_seen(const m::HealthChecks& catalog);
   void steps_ended();
 
@@ -281,6 +296,8 @@ class local_registry_state {
   std::optional<local_state> state_;
   std::optional<anti_entropy_core> core_;
   central_config_core central_;
+  node_failures failures_;
+  std::uint64_t health_read_at_ = 0;
   std::optional<exposed_checks> exposed_;
   std::optional<port_owners> ports_;
   m::KeptPorts kept_ports_;

@@ -14,33 +14,15 @@ namespace troupe::actors {
 caf::result<m::Done> local_registry_state::on_update_service(const m::RequestContext& context,
                                                              const std::string& id,
                                                              const m::ServiceUpdate& update) {
+  auto allowed = check_write_allowed(context, id);
+  if (allowed)
+    allowed = refuse_owned_tags(id, update);
+  if (!allowed)
+    return to_caf(allowed.error());
   auto ids = apply_update(context, id, update);
   if (!ids)
     return to_caf(ids.error());
   return changed_by_request(*std::move(ids));
-}
-
-// Otherwise removing the check would give a replica the tag that its registration lists.
-m::result<void> local_registry_state::unlist_tags_of(const local_state::check_entry& check,
-                                                     const m::RequestContext& context) {
-  if (!check.sets_tags())
-    return {};
-  m::ServiceUpdate update;
-  const auto service = state_->registered_service(check.shown.service_id());
-  for (const auto& tag : service.tags()) {
-    if (std::ranges::any_of(check.definition.set_tags(),
-                            [&](const auto& own) { return m::folded(own) == m::folded(tag); }))
-      update.add_remove_tags(tag);
-  }
-  if (update.remove_tags().empty())
-    return {};
-  if (const auto done = apply_update(context, service.id(), update); !done) {
-    auto why = done.error();
-    why.detail +=
-        "; without this check it would have the tag " + m::go_quote(update.remove_tags(0));
-    return why;
-  }
-  return {};
 }
 
 m::result<std::set<std::string>> local_registry_state::apply_update(

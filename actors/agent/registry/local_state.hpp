@@ -58,6 +58,7 @@ class local_state {
     std::optional<messages::ServiceUpdate> unsynced_tags;
     // Set while checks with set_tags apply to it.
     std::optional<google::protobuf::RepeatedPtrField<std::string>> registered_tags;
+    std::vector<std::string> owned_tags;  // of those checks, in lower case
   };
   struct proxy_entry {
     messages::ServiceProxy registered;
@@ -132,6 +133,8 @@ class local_state {
   messages::NodeService with_central_config(const messages::NodeService& service) const;
   // Without the central configuration, and the tags of checks. The service must exist.
   messages::NodeService registered_service(const std::string& id) const;
+  // As it is sent to the catalog. The service must exist.
+  messages::NodeService catalog_service(const std::string& id) const;
 
   // -- the catalog's side --------------------------------------------------------
 

@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "actors/agent/registry/local_state.hpp"
+#include "messages/catalog/owned_tags.hpp"
 #include "messages/text/ascii.hpp"
 
 namespace troupe::actors {
@@ -28,6 +29,7 @@ void local_state::apply_tag_checks(const std::string& id) {
   if (auto registered = std::exchange(entry.registered_tags, std::nullopt))
     tags = *std::move(registered);
   const auto checks = tag_checks_of(id);
+  entry.owned_tags.clear();
   if (checks.empty())
     return;
   std::set<std::string> managed;
@@ -36,6 +38,7 @@ void local_state::apply_tag_checks(const std::string& id) {
       managed.insert(messages::folded(tag));
   }
   entry.registered_tags = tags;
+  entry.owned_tags.assign(managed.begin(), managed.end());
   const auto is_managed = [&](const auto& tag) { return managed.contains(messages::folded(tag)); };
   tags.erase(std::remove_if(tags.begin(), tags.end(), is_managed), tags.end());
   for (const auto* check : checks) {
@@ -46,14 +49,23 @@ void local_state::apply_tag_checks(const std::string& id) {
   }
 }
 
+messages::NodeService local_state::catalog_service(const std::string& id) const {
+  const auto& entry = services_.at(id);
+  auto row = entry.service;
+  messages::set_owned_tags(entry.owned_tags, row);
+  return row;
+}
+
 void local_state::refresh_tags(const std::string& service_id) {
   for (const auto& id : {service_id, sidecar_id_of(service_id)}) {
     const auto found = services_.find(id);
     if (found == services_.end())
       continue;
     const auto before = found->second.service.tags();
+    const auto owned = found->second.owned_tags;
     apply_tag_checks(id);
-    if (std::ranges::equal(before, found->second.service.tags()))
+    if (std::ranges::equal(before, found->second.service.tags()) &&
+        owned == found->second.owned_tags)
       continue;
     change(id, found->second);
     show_service(id);

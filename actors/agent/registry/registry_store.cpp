@@ -275,6 +275,8 @@ result<void> registry_store::save(const stored_check_state& state) const {
   fields["Output"].set_string_value(state.output);
   // As text: a JSON number would lose its last digits.
   fields["Expires"].set_string_value(std::to_string(state.expires_unix_ns));
+  if (state.tag_fence != 0)
+    fields["TagFence"].set_string_value(std::to_string(state.tag_fence));
   return replace_file(states_ / file_name(state.check_id), document, false);
 }
 
@@ -312,6 +314,8 @@ std::optional<stored_check_state> registry_store::load_state(std::string_view ch
     return std::nullopt;
   stored_check_state state{string_field(*document, "CheckID"), string_field(*document, "Status"),
                            string_field(*document, "Output"), 0};
+  const auto& fence = string_field(*document, "TagFence");
+  std::from_chars(fence.data(), fence.data() + fence.size(), state.tag_fence);
   // Consul writes a number of seconds.
   const auto number = document->fields().find("Expires");
   const auto seconds = number == document->fields().end() ? 0 : number->second.number_value();

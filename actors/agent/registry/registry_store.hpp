@@ -29,6 +29,7 @@ struct stored_check_state {
   std::string status;
   std::string output;
   std::int64_t expires_unix_ns = 0;
+  std::uint64_t tag_fence = 0;  // of a check with set_tags: see node_failures
 };
 
 struct stored_definitions {

@@ -9,6 +9,7 @@
 #include <google/protobuf/util/message_differencer.h>
 
 #include "messages/catalog/check_ids.hpp"
+#include "messages/catalog/owned_tags.hpp"
 #include "messages/cluster/server_tags.hpp"
 
 namespace troupe::actors {
@@ -175,6 +176,26 @@ std::optional<messages::Command> reconcile_present(const Member& member, const m
   return command;
 }
 
+// One for each instance, so that a conflict with its agent's newer write affects no other.
+std::vector<messages::Command> owned_tag_removals(const member_rows& rows) {
+  std::vector<messages::Command> removals;
+  for (auto service : rows.services.services()) {
+    if (!messages::remove_owned_tags(service))
+      continue;
+    auto& operation = *removals.emplace_back().mutable_txn()->add_ops()->mutable_service();
+    operation.set_verb("cas");
+    operation.set_node(rows.services.node().node());
+    *operation.mutable_service() = std::move(service);
+  }
+  return removals;
+}
+
+bool is_shown_as_failed(const member_rows& rows) {
+  return std::ranges::any_of(rows.checks.checks(), [](const HealthCheck& row) {
+    return row.check_id() == serf_health_id && row.status() == "critical";
+  });
+}
+
 std::optional<messages::Command> reconcile_left(const Member& member, const member_rows& rows,
                                                 const Node& self) {
   // A leader that is on its way out is its successor's to remove.
@@ -270,9 +291,16 @@ std::vector<messages::Command> reconcile_steps(const Member& member, const membe
     if (const auto drop = drop_server_service(rows, wanted_node(member, rows, self)))
       steps.push_back(*drop);
   }
-  if (const auto freed = free_name(member, rows))
+  const auto freed = free_name(member, rows);
+  if (freed)
     steps.push_back(*freed);
   steps.push_back(*command);
+  // Right after a failure, and again before a recovery: the leader may have changed in between.
+  const bool has_failed = member.status() == Member::FAILED;
+  if (command->has_register_() && (has_failed || freed || is_shown_as_failed(rows))) {
+    const auto removals = owned_tag_removals(rows);
+    steps.insert(steps.end() - (has_failed ? 0 : 1), removals.begin(), removals.end());
+  }
   return steps;
 }
 

@@ -1,8 +1,9 @@
 // What a member of the cluster means to the catalog. Pure.
 //
 // Alive: its node is there with the check serfHealth passing, a server's with the service consul.
-// Failed: serfHealth is critical. Left, or forgotten by the pool: nothing of it is there. Nodes
-// that never were members (external ones) and members that are no agents are never touched.
+// Failed: serfHealth is critical, and its instances lose their check-owned tags. Left, or forgotten
+// by the pool: nothing of it is there. Nodes that never were members (external ones) and members
+// that are no agents are never touched.
 #pragma once
 
 #include <optional>

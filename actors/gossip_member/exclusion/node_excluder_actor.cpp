@@ -18,10 +18,13 @@
 #include "actors/telemetry/metrics.hpp"
 #include "messages/cluster/feature_level.hpp"
 #include "messages/command.pb.h"
+#include "messages/gossip/exclusion_settings.hpp"
 #include "storage/catalog/exclusion_plan.hpp"
 #include "storage/catalog/tables.hpp"
+#include "storage/config_entry/topics.hpp"
 #include "storage/lmdb/checked_read.hpp"
 #include "storage/meta.hpp"
+#include "storage/prepared_query/tables.hpp"
 
 namespace troupe::actors::gossip::exclusion {
 
@@ -38,11 +41,13 @@ std::string explanation(const verdict& of) {
   auto text = of.observers == 0 ? std::string("its observers")
                                 : fmt::format("{} of {} observers",
                                               std::min(of.reports, of.observers), of.observers);
-  text += " get no response from node " + of.node + ".";
+  text += (of.hold.count() > 0 ? " got" : " get") + std::string(" no response from node ") +
+          of.node + ".";
   if (of.hold.count() > 0)
     text += fmt::format(" It has failed repeatedly, so it must respond for {}s to return.",
                         of.hold / std::chrono::seconds{1});
-  return "Excluded from discovery: " + text;
+  return "Excluded from discovery: " + text +
+         " To end that now, deregister this check from the catalog.";
 }
 
 class node_excluder_state {
@@ -55,24 +60,40 @@ class node_excluder_state {
   node_excluder_actor::behavior_type start(node_excluder_needs needs) {
     needs_ = std::move(needs);
     self_->send(needs_.raft_peer, m::SubscribeToLeadership{});
-    if (needs_.timing) {
-      core_ = verdict_core(*needs_.timing);
-      self_->send(needs_.pool, m::SubscribeToMembers{});
-      self_->send(needs_.state_machine,
-                  subscription_to({storage::topics::checks, storage::topics::services}));
-    } else {
-      self_->send(needs_.state_machine, subscription_to_everything());
-    }
+    self_->send(needs_.state_machine, subscription_to_everything());
+    apply_timing();
     return {
         [this](const m::ObserverReport& report) { return on_report(report); },
         [this](const m::LeadershipChanged& change) { on_leadership(change); },
         [this](const m::MemberEvent& event) { on_members(event); },
         [this](const m::ChangeSet& change) { on_change(change); },
+        [this](const m::ExclusionSettings& settings) { on_settings(settings); },
         [this](const m::ExclusionTick&) { on_tick(); },
     };
   }
 
  private:
+  void apply_timing() {
+    if (!needs_.timing)
+      return core_.reset();
+    core_.set_timing(*needs_.timing);
+    if (std::exchange(was_enabled_, true))
+      return;
+    self_->send(needs_.pool, m::SubscribeToMembers{});
+    self_->send(
+        needs_.state_machine,
+        subscription_to({storage::topics::checks, storage::topics::services,
+                         storage::topics::config_entries, storage::topics::prepared_queries}));
+  }
+
+  void on_settings(const m::ExclusionSettings& settings) {
+    needs_.timing = m::timing_in(settings);
+    apply_timing();
+    must_adopt_ = must_adopt_ && needs_.timing;
+    is_outdated_ = true;
+    advance();
+  }
+
   caf::result<m::Done> on_report(const m::ObserverReport& report) {
     if (auto enabled = check_enabled(); !enabled)
       return to_caf(enabled.error());
@@ -102,6 +123,8 @@ class node_excluder_state {
       return;
     core_.reset();
     publish({});
+    standing_.clear();
+    ended_.clear();
     must_adopt_ = needs_.timing.has_value();
     is_outdated_ = true;
     advance();
@@ -116,6 +139,8 @@ class node_excluder_state {
   }
 
   void on_change(const m::ChangeSet& change) {
+    if (change.everything())
+      standing_.clear();  // a restore is no deregistration
     is_outdated_ = is_outdated_ || change.everything() || !core_.verdicts().empty();
     advance();
   }
@@ -144,15 +169,38 @@ class node_excluder_state {
     for (const auto& each : changes.unresponsive)
       log::warn("exclusion: node {} is unresponsive to {} of its {} observers", each.node,
                 each.reports, each.observers);
-    for (const auto& node : changes.returned)
+    for (const auto& node : changes.returned) {
       log::info("exclusion: node {} is no longer reported as unresponsive", node);
-    is_outdated_ = is_outdated_ || !changes.unresponsive.empty() || !changes.returned.empty();
+      for (auto* keys : {&standing_, &ended_})
+        std::erase_if(*keys, [prefix = storage::check_table::of_node(node)](const auto& key) {
+          return key.starts_with(prefix);
+        });
+    }
+    is_outdated_ =
+        is_outdated_ || !changes.unresponsive.empty() || !changes.returned.empty() || changes.holds;
   }
 
   // A new leader has yet to apply its predecessor's last writes.
   void await_state() {
     send_to_raft<m::ReadIndexReply>(m::ReadIndexQuery{},
                                     [this, term = term_](const auto&) { applied_term_ = term; });
+  }
+
+  storage::exclusion_plan plan_changes(const storage::transaction& txn) {
+    if (core_.verdicts().empty())
+      ended_.clear();
+    for (const auto& key : standing_) {
+      if (!txn.contains<storage::check_table>(key))
+        ended_.insert(key);
+    }
+    std::map<std::string, std::string> nodes;
+    storage::exclusion_exceptions exceptions{.ended = ended_};
+    for (const auto& [position, each] : core_.verdicts()) {
+      nodes.emplace(each.node, explanation(each));
+      if (each.responds)
+        exceptions.responding.insert(each.node);
+    }
+    return storage::plan_exclusions(txn, nodes, exceptions);
   }
 
   void update_catalog() {
@@ -164,16 +212,14 @@ class node_excluder_state {
         for (const auto& check : storage::read_exclusions(txn))
           core_.adopt(check.node(), began);
       }
-      std::map<std::string, std::string> nodes;
-      for (const auto& [position, each] : core_.verdicts())
-        nodes.emplace(each.node, explanation(each));
-      return storage::plan_exclusions(txn, nodes);
+      return plan_changes(txn);
     });
     if (!plan)
       return retry_later(plan.error().detail);
     next_plan_ = now() + (now() - began) * pause_per_planning_time;
     must_adopt_ = false;
     publish(*plan);
+    standing_ = std::move(plan->standing);
     // Another plan follows each write, which may conflict with a deregistration or be partial.
     is_outdated_ = !plan->changes.ops().empty();
     if (is_outdated_)
@@ -181,14 +227,22 @@ class node_excluder_state {
   }
 
   void write(m::Txn changes) {
+    std::vector<std::string> added;
+    for (const auto& each : changes.ops()) {
+      if (const auto& check = each.check().check(); each.check().verb() == "cas")
+        added.push_back(storage::check_table::key(check.node(), check.check_id()));
+    }
     auto proposal = as_this_node<m::Propose>();
     *proposal.mutable_command()->mutable_txn() = std::move(changes);
-    send_to_raft<m::CommandResult>(std::move(proposal), [this](const auto& outcome) {
-      // One conflict with a deregistration is normal.
-      if (std::exchange(was_refused_, !outcome.done()) && was_refused_)
-        retry_later(outcome.txn().errors().empty() ? outcome.error()
-                                                   : outcome.txn().errors(0).what());
-    });
+    send_to_raft<m::CommandResult>(
+        std::move(proposal), [this, added = std::move(added)](const auto& outcome) {
+          if (outcome.done())
+            standing_.insert(added.begin(), added.end());
+          // One conflict with a deregistration is normal.
+          if (std::exchange(was_refused_, !outcome.done()) && was_refused_)
+            retry_later(outcome.txn().errors().empty() ? outcome.error()
+                                                       : outcome.txn().errors(0).what());
+        });
   }
 
   template <class Response, class Request, class Then>
@@ -218,9 +272,9 @@ class node_excluder_state {
     if (std::exchange(retained_, plan.retained) < plan.retained)
       log::warn(
           "exclusion: some instances on unresponsive nodes stay in discovery, because a service "
-          "loses at most half: instances={}",
+          "loses at most half, and never the last of a tag or subset: instances={}",
           plan.retained);
-    if (!needs_.timing)
+    if (!was_enabled_)
       return;
     auto& all = process_metrics();
     all.gauge({"exclusion.nodes", {}}, "Unresponsive nodes; 0 on followers.")
@@ -240,6 +294,10 @@ class node_excluder_state {
   verdict_core core_{m::exclusion_timing{}};
   std::uint64_t term_ = 0;  // 0: this server does not lead
   std::uint64_t applied_term_ = 0;
+  // Keys of checks. One that disappears was deregistered, and stays so until the verdict ends.
+  std::set<std::string> standing_;
+  std::set<std::string> ended_;
+  bool was_enabled_ = false;
   bool must_adopt_ = false;
   bool is_outdated_ = false;  // the catalog may differ from the verdicts
   bool is_waiting_ = false;

@@ -56,7 +56,12 @@ verdict_core::changes verdict_core::decide(time_point now) {
   std::erase_if(reports_, has_expired);
   std::erase_if(penalties_, has_expired);
   find_suspects(now);
-  return {add_verdicts(now), end_verdicts(now)};
+  changes found{add_verdicts(now), end_verdicts(now)};
+  for (auto& [node, each] : verdicts_) {
+    const bool responds = each.confirmed < now;
+    found.holds = std::exchange(each.responds, responds) != responds || found.holds;
+  }
+  return found;
 }
 
 void verdict_core::find_suspects(time_point now) {

@@ -21,12 +21,14 @@ struct verdict {
   std::chrono::nanoseconds hold{0};  // how long it must respond before it returns
   time_point confirmed{};
   std::vector<ring_position> witnesses = {};  // its observers when it was made
+  bool responds = false;                      // only the hold keeps it out
 };
 
 class verdict_core {
  public:
   explicit verdict_core(messages::exclusion_timing timing) : timing_(timing) {}
 
+  void set_timing(messages::exclusion_timing timing) { timing_ = timing; }
   // A verdict outlives the node's place on the ring.
   void set_member(const std::string& node, bool is_on_ring);
   void on_report(std::string_view observer, observer_report report, time_point now);
@@ -38,6 +40,7 @@ class verdict_core {
   struct changes {
     std::vector<verdict> unresponsive;
     std::vector<std::string> returned;
+    bool holds = false;  // a node has begun or ceased to respond during its verdict
   };
   // Call it every decision_interval, unless is_idle().
   changes decide(time_point now);

@@ -22,6 +22,7 @@ namespace troupe::actors::mesh_proxy {
 namespace {
 
 constexpr std::chrono::milliseconds host_heartbeat_interval{500};
+constexpr std::chrono::milliseconds agent_silence_max{10'000};
 // Of log lines that wait for an agent which is absent or does not read.
 constexpr std::size_t host_backlog_bytes = std::size_t{1} << 20;
 
@@ -77,7 +78,7 @@ class host_process {
     sidecars_.set_agent(nullptr);
     link_.reset();
     if (std::exchange(is_attached_, false))
-      orphaned_at_ = steady_now();
+      orphaned_at_ = steady_now() - silence_;
     if (!expects_agent())
       return context_->stop();
     await_agent();
@@ -100,6 +101,7 @@ class host_process {
   }
 
   void on_frame(host_frame& frame, owned_descriptor listener) {
+    silence_ = {};
     if (frame.has_attach())
       attach(frame.attach());
     else if (is_attached_)
@@ -108,6 +110,7 @@ class host_process {
 
   void attach(const host_frame::Attach& agent) {
     is_attached_ = true;
+    expects_pings_ = agent.sends_pings();
     orphan_timeout_ = std::chrono::milliseconds(agent.orphan_timeout_ms());
     if (program_.empty())
       program_ = agent.program();
@@ -136,9 +139,23 @@ class host_process {
     }
   }
 
+  // Counted in ticks, so that a suspended machine does not take its agent for hung.
+  void note_silence() {
+    silence_ += host_heartbeat_interval;
+    if (silence_ == agent_silence_max) {
+      log::warn("connect: the sidecar host has not heard from its agent for {}s",
+                silence_ / std::chrono::seconds{1});
+      sidecars_.on_silence(silence_);
+    }
+    if (silence_ >= std::max(agent_silence_max, orphan_timeout_))
+      context_->stop();
+  }
+
   void on_timer() {
     watch_->note_progress();
     timer_.start(host_heartbeat_interval);
+    if (is_attached_ && expects_pings_)
+      note_silence();
     if (!link_ && !expects_agent())
       context_->stop();
     if (!agent_keeps_up())
@@ -160,6 +177,8 @@ class host_process {
   boost::asio::posix::stream_descriptor listener_{*context_};
   std::shared_ptr<control_link> link_;
   bool is_attached_ = false;
+  bool expects_pings_ = false;
+  std::chrono::milliseconds silence_{0};
   std::string program_;
   std::chrono::milliseconds orphan_timeout_{0};
   event_loop::time_point orphaned_at_;

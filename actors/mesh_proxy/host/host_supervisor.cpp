@@ -70,6 +70,10 @@ void host_supervisor::tick() {
   });
   if (!adoption_)
     adopt();
+  host_frame ping;
+  ping.set_ping(true);
+  for (const auto& [host, each] : processes_)
+    each.link->send(ping);
   core_.tick();
   carry_out();
 }

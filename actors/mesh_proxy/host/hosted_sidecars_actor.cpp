@@ -31,15 +31,14 @@ namespace troupe::actors::mesh_proxy {
 
 namespace {
 
-constexpr std::chrono::seconds hosted_drain_timeout{30};
 // For a first configuration. Then a sidecar takes the stored one, or is reported as not running.
 constexpr std::chrono::seconds hosted_start_timeout{2};
-constexpr std::chrono::seconds central_config_wait{3};
 
 host_frame::Attach agent_description(const hosted_sidecars_needs& needs) {
   host_frame::Attach agent;
   agent.set_program(program_identity());
   agent.set_orphan_timeout_ms(needs.orphan_timeout.count());
+  agent.set_sends_pings(true);
   return agent;
 }
 
@@ -83,8 +82,7 @@ class hosted_sidecars final : public io_actor<hosted_sidecars_actor> {
     std::string version;
     std::uint64_t ticket = 0;  // of the open query; a response to any other one is outdated
     std::string registration;
-    bool lacks_central_config = false;
-    std::optional<time_point> defers_until;
+
     std::string last_error;
     std::optional<std::string> reported_problem;
     config_store::config_ptr stored;  // until it has another configuration
@@ -99,7 +97,7 @@ class hosted_sidecars final : public io_actor<hosted_sidecars_actor> {
     for (const auto& changed : changes.changed()) {
       const auto& kind = changed.service().kind();
       if ((kind == "connect-proxy" || kind == "mesh-gateway") && m::is_hosted(changed.service()) &&
-          changed.refusal().empty())
+          changed.refusal().empty() && !needs_.status->is_retiring)
         run(changed);
       else
         stop(changed.service().id());
@@ -132,7 +130,7 @@ class hosted_sidecars final : public io_actor<hosted_sidecars_actor> {
     entry.reported_problem.reset();
     report_health(id);
     entry.token = token;
-    entry.lacks_central_config = proxy.lacks_central_config();
+
     if (std::exchange(entry.registration, registration) == registration)
       return;
     entry.version.clear();
@@ -145,7 +143,7 @@ class hosted_sidecars final : public io_actor<hosted_sidecars_actor> {
     if (found == running_.end() || found->second.drains_until)
       return;
     found->second.drains_until = steady_now() + hosted_drain_timeout;
-    core_.remove(id, hosted_drain_timeout);
+    core_.remove(id, hosted_drain_timeout, needs_.status->is_retiring);
     store_->remove(id);
     report_health(id);
     poll(id);
@@ -168,7 +166,9 @@ class hosted_sidecars final : public io_actor<hosted_sidecars_actor> {
       return has_ended;
     });
     for (auto& [id, entry] : running_) {
-      if (entry.stored && now >= entry.starts_by && hosts_->adoption() &&
+      if (needs_.status->is_retiring)
+        stop(id);
+      if (entry.stored && !entry.drains_until && now >= entry.starts_by && hosts_->adoption() &&
           core_.is_unconfigured(id)) {
         log::warn("connect: starting the sidecar {:?} from its stored configuration", id);
         core_.apply(id, std::exchange(entry.stored, nullptr));
@@ -180,6 +180,8 @@ class hosted_sidecars final : public io_actor<hosted_sidecars_actor> {
     }
     store_->tick();
     hosts_->tick();
+    if (needs_.status->is_retiring && core_.is_idle())
+      needs_.status->has_drained = true;
     is_tick_scheduled_ = false;
     schedule_tick();
   }
@@ -274,20 +276,7 @@ class hosted_sidecars final : public io_actor<hosted_sidecars_actor> {
     poll(id);
   }
 
-  // When the servers return, a configuration may precede the central settings, and would take them
-  // from a running sidecar. The wait is short, as it also holds back denies.
-  bool awaits_central_config(hosted& entry) const {
-    if (!entry.lacks_central_config || !core_.config_of(entry.record.id()))
-      return false;
-    entry.defers_until = entry.defers_until.value_or(steady_now() + central_config_wait);
-    return steady_now() < entry.defers_until;
-  }
-
   void replace_config(hosted& entry, m::ProxyConfig received) {
-    if (awaits_central_config(entry)) {
-      entry.ticket = 0;
-      return;
-    }
     const auto config = std::make_shared<m::ProxyConfig>(std::move(received));
     fill_in_unknown(entry, *config);
     entry.stored = nullptr;

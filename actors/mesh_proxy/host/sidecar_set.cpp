@@ -14,6 +14,16 @@ void sidecar_set::set_agent(control_link* agent) {
     each.proxy->mark_outdated();
 }
 
+// When the agent resumes, it reads these requests and sends whole configurations.
+void sidecar_set::on_silence(std::chrono::nanoseconds age) {
+  for (const auto& [id, each] : instances_) {
+    each.proxy->mark_outdated(age);
+    auto request = frame_about(id);
+    request.set_patch_failed(true);
+    agent_->send(request);
+  }
+}
+
 void sidecar_set::describe(host_frame::Hello& hello) {
   for (auto& [id, each] : instances_) {
     auto& described = *hello.add_sidecars();
@@ -78,6 +88,8 @@ void sidecar_set::carry_out(const host_frame& frame, instance& target) {
   } else if (frame.has_suspend()) {
     target.is_suspended = true;
     proxy.suspend(frame.suspend());
+  } else if (frame.has_drain_ms() && frame.keeps_upstreams()) {
+    proxy.shut_down(std::chrono::milliseconds(frame.drain_ms()), retire(target));
   } else if (frame.has_drain_ms()) {
     proxy.drain(std::chrono::milliseconds(frame.drain_ms()), retire(target));
   } else if (frame.has_stop_accepting() && target.is_accepting) {

@@ -23,6 +23,8 @@ class sidecar_set {
   void describe(host_frame::Hello& hello);
   void on_frame(host_frame& frame, owned_descriptor listener);
   void report_problems();
+  // The agent is connected, but has been silent for this long.
+  void on_silence(std::chrono::nanoseconds age);
   bool empty() const { return instances_.empty(); }
 
  private:

@@ -33,9 +33,11 @@ void supervisor_core::end_startup() {
   }
 }
 
-void supervisor_core::remove(const std::string& id, std::chrono::milliseconds drain_timeout) {
+void supervisor_core::remove(const std::string& id, std::chrono::milliseconds drain_timeout,
+                             bool keeps_upstreams) {
   sidecars_.erase(id);
   auto frame = frame_about(id);
+  frame.set_keeps_upstreams(keeps_upstreams);
   frame.set_drain_ms(drain_timeout.count());
   for (auto& [number, each] : hosts_) {
     each.accepting.erase(id);
@@ -125,6 +127,8 @@ void supervisor_core::on_frame(host_id from, host_frame& frame) {
   sender.heard_at = sender.ticks;
   if (frame.has_hello())
     return on_hello(from, *frame.mutable_hello());
+  if (frame.has_heartbeat())
+    sender.is_idle = frame.heartbeat().idle();
   if (frame.heartbeat().idle() && from != current_)
     output_.kills.emplace(from, "");
   const auto& id = frame.id();
@@ -243,6 +247,7 @@ void supervisor_core::reconcile(const std::string& id) {
 
 void supervisor_core::start(const std::string& id) {
   hosts_.at(current_).accepting.try_emplace(id);
+  hosts_.at(current_).is_idle = false;
   send_config(current_, id, true);
 }
 
@@ -257,6 +262,10 @@ void supervisor_core::send_config(host_id to, const std::string& id, bool starts
 void supervisor_core::broadcast(const host_frame& frame) {
   for (const auto& [number, each] : hosts_)
     output_.frames.emplace_back(number, frame);
+}
+
+bool supervisor_core::is_idle() const {
+  return std::ranges::all_of(hosts_, [](const auto& each) { return each.second.is_idle; });
 }
 
 bool supervisor_core::are_hosts_ready() const {

@@ -36,7 +36,8 @@ class supervisor_core {
   void add(const std::string& id);
   // All that the agent starts with were added. Any other has no token to hear of a deny, and ends.
   void end_startup();
-  void remove(const std::string& id, std::chrono::milliseconds drain_timeout);
+  void remove(const std::string& id, std::chrono::milliseconds drain_timeout,
+              bool keeps_upstreams = false);
 
   // apply() and suspend() also reach the open connections of a removed or replaced sidecar.
   void apply(const std::string& id, const config_ptr& config);
@@ -59,6 +60,8 @@ class supervisor_core {
   void on_end(host_id ended);
   void on_failure(std::string why);
   void tick();
+  // No host has a sidecar, not even a draining one.
+  bool is_idle() const;
 
   // The host that is about to start this sidecar, and takes its listeners.
   std::optional<host_id> successor_for(const std::string& id) const;
@@ -78,6 +81,7 @@ class supervisor_core {
   struct host {
     std::map<std::string, running_sidecar> accepting;
     bool is_ready = false;
+    bool is_idle = false;
     int ticks = 0;
     int heard_at = 0;
   };

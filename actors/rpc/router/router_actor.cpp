@@ -29,7 +29,7 @@ router_state::router_state(caf::actor_config& config, io_thread& home, router_ne
                 .acl_replication = needs_.acl_replication,
                 .bootstrap_reset = needs_.bootstrap_reset,
                 .enrollment = needs_.enrollment,
-                .prepare_external_checks = needs_.prepare_external_checks} {
+                .prepare_registration = needs_.prepare_registration} {
   if (is_client())
     return;
   auto& handlers = *needs_.handlers;

@@ -46,7 +46,7 @@ struct router_needs {
   state_reader_actor state_reader = {};
   // The router adds the four above.
   std::shared_ptr<handler_table> handlers = std::make_shared<handler_table>();
-  std::function<m::result<void>(m::RegisterRequest&)> prepare_external_checks = {};
+  std::function<m::result<void>(m::RegisterRequest&)> prepare_registration = {};
   seen_state* seen = &process_seen_state();
   const leadership* leads = nullptr;  // outlives the actor; null: no server, or one that is alone
   other_servers others = {};

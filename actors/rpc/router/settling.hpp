@@ -25,7 +25,8 @@ struct settling {
   std::function<m::AclReplication()> acl_replication = {};     // unset: nothing is copied
   std::function<std::uint64_t()> bootstrap_reset = {};         // as an operator left it; 0: none
   std::function<m::EnrollmentTerms()> enrollment = {};         // unset: nobody enrolls here
-  std::function<m::result<void>(m::RegisterRequest&)> prepare_external_checks = {};  // unset: off
+                                                               // What depends on the stored rows.
+  std::function<m::result<void>(m::RegisterRequest&)> prepare_registration = {};
 };
 
 // For a report that counts only from the agent that it names.

@@ -120,6 +120,10 @@ int shut_down(node& running, shutdown_kind kind, std::promise<messages::result<v
     return kind == shutdown_kind::stop ? 1 : 0;
   }
   const auto left = running.leave();
+  if (kind == shutdown_kind::leave_on_request) {
+    signals::force_the_end_if_asked_again();  // restarts the timeout
+    running.retire_sidecars();
+  }
   outcome.set_value(left);
   if (left)
     return 0;

@@ -19,11 +19,14 @@ using google::protobuf::Message;
 using google::protobuf::util::MessageDifferencer;
 
 // What a reload applies.
-constexpr std::array<std::string_view, 29> reloadable{"log_level",
+constexpr std::array<std::string_view, 32> reloadable{"log_level",
                                                       "node_meta",
                                                       "dns_config",
                                                       "recursors",
                                                       "discard_check_output",
+                                                      "exclude_unresponsive_nodes",
+                                                      "exclusion_probe_interval",
+                                                      "exclusion_timeout",
                                                       "config_entries.bootstrap",
                                                       "acl.tokens.default",
                                                       "acl.tokens.agent",
@@ -131,6 +134,8 @@ agent_config after_reload(agent_config started, const agent_config& wanted) {
   started.recursors = wanted.recursors;
   started.bootstrap_entries = wanted.bootstrap_entries;
   started.checks.discard_output = wanted.checks.discard_output;
+  started.exclude_unresponsive_nodes = wanted.exclude_unresponsive_nodes;
+  started.exclusion = wanted.exclusion;
   started.log.level = wanted.log.level;
   started.limits.connections_per_client_max = wanted.limits.connections_per_client_max;
   started.raft.snapshots = wanted.raft.snapshots;

@@ -52,6 +52,13 @@ using messages::result;
 
 namespace {
 
+std::string configuration_in(const messages::Enrolled& enrolled) {
+  auto text = enrolled.configuration();
+  if (enrolled.excludes_nodes() && text.starts_with('{'))
+    text.insert(1, "\n    \"exclude_unresponsive_nodes\": true,");
+  return text;
+}
+
 constexpr actors::backoff enrollment_backoff{1s, 24s, 25};
 constexpr std::chrono::seconds answer_timeout{5};
 
@@ -351,7 +358,7 @@ result<void> keep_enrollment(const agent_config& config, const enrollment_attemp
   if (kept && enrolled.has_secondary())
     kept = actors::persist_file(files.secondary, enrolled.secondary().SerializeAsString());
   if (kept && config.enrollment.by_token)
-    kept = actors::persist_file(files.configuration, enrolled.configuration());
+    kept = actors::persist_file(files.configuration, configuration_in(enrolled));
   if (kept && attempt.by.said) {
     discard_stale_keyrings(config.data_dir, enrolled.configuration());
     kept = actors::persist_file(files.token_id, attempt.by.said->id);

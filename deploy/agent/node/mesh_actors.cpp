@@ -57,20 +57,21 @@ std::function<void(messages::LocalProxies)> proxy_reporter(shared_mesh_actors me
 
 void agent_actors::start_mesh() {
   // The last thread has the request cache, which works at the same moments.
-  const auto configs =
-      actors::proxy_config::spawn_proxy_configs(*host.system, *host.threads.back(),
-                                                {.datacenter = config.datacenter,
-                                                 .node = config.node_name,
-                                                 .dns_domains = {config.domain, config.alt_domain},
-                                                 .address = config.addresses.advertise,
-                                                 .locality = config.locality,
-                                                 .default_allow = configured_default_allow(config),
-                                                 .router = rpc.routers.front(),
-                                                 .cache = rpc.cache,
-                                                 .leaves = leaves,
-                                                 .registry = registry,
-                                                 .access = security.access,
-                                                 .random_seed = actors::random_seed()});
+  const auto configs = actors::proxy_config::spawn_proxy_configs(
+      *host.system, *host.threads.back(),
+      {.datacenter = config.datacenter,
+       .node = config.node_name,
+       .dns_domains = {config.domain, config.alt_domain},
+       .address = config.addresses.advertise,
+       .locality = config.locality,
+       .merges_central_config = config.central_service_config,
+       .default_allow = configured_default_allow(config),
+       .router = rpc.routers.front(),
+       .cache = rpc.cache,
+       .leaves = leaves,
+       .registry = registry,
+       .access = security.access,
+       .random_seed = actors::random_seed()});
   mesh_actors started{caf::actor_cast<caf::actor>(host.own(configs)), nullptr};
   if (config.hosted_sidecars) {
     sidecar_thread = std::make_unique<actors::io_thread>(*host.system);
@@ -96,7 +97,18 @@ void agent_actors::release_sidecar_hosts() {
   if (!std::exchange(sidecar_thread, nullptr))
     return;
   if (is_leaving || orphan_timeout_of(config).count() == 0)
-    end_sidecar_hosts(data.directory->path(), true);
+    end_sidecar_hosts(data.directory->path(), !hosting.is_retiring);
+}
+
+void node::retire_sidecars() {
+  auto& hosting = parts_->local.hosting;
+  const bool has_sidecars = hosting.has_sidecars;
+  hosting.is_retiring = true;
+  if (!has_sidecars)
+    return;
+  actors::log::info("connect: waiting for the connections of hosted sidecars to end");
+  poll_until(*parts_->host.system, actors::mesh_proxy::hosted_drain_timeout,
+             [&] { return hosting.has_drained.load(); });
 }
 
 bool node::has_lasting_sidecars() const {

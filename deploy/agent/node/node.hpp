@@ -35,6 +35,9 @@ class node {
 
   // Drains and leaves the gossip pools. Fails if a server's removal is not committed in time.
   messages::result<void> leave();
+  // After a leave that was requested: waits for the connections of hosted sidecars, whose keys are
+  // then deleted.
+  void retire_sidecars();
   // Waits once more after such a failure. True: it is committed.
   bool await_removal();
 

@@ -10,31 +10,47 @@
 namespace troupe::agent {
 
 void server_actors::start_node_excluder() {
-  host.add_handler<actors::answerer::node_excluder>(
-      host.own(actors::gossip::exclusion::spawn_node_excluder(
-          *host.system,
-          {.timing =
-               config.exclude_unresponsive_nodes ? std::optional(config.exclusion) : std::nullopt,
-           .state = &data.storage.machine->state(),
-           .raft_peer = raft.peer,
-           .state_machine = raft.state_machine,
-           .pool = members.gossip->lan()})));
+  excluder = host.own(actors::gossip::exclusion::spawn_node_excluder(
+      *host.system,
+      {.timing = config.exclude_unresponsive_nodes ? std::optional(config.exclusion) : std::nullopt,
+       .state = &data.storage.machine->state(),
+       .raft_peer = raft.peer,
+       .state_machine = raft.state_machine,
+       .pool = members.gossip->lan()}));
+  host.add_handler<actors::answerer::node_excluder>(excluder);
 }
 
 void membership::start_observer(const actors::router_actor& router) {
-  is_observed = config.exclude_unresponsive_nodes;
-  if (is_observed)
-    caf::anon_send(gossip->lan(), router);
+  if (config.exclude_unresponsive_nodes)
+    observed->store(std::make_shared<messages::exclusion_timing>(config.exclusion));
+  caf::anon_send(gossip->lan(), router);
+}
+
+// `excluder` is null on a client agent.
+void membership::reload_exclusion(const agent_config& wanted,
+                                  const actors::node_excluder_actor& excluder) const {
+  messages::ExclusionSettings settings;
+  settings.set_enabled(wanted.exclude_unresponsive_nodes);
+  settings.set_probe_interval_ns(wanted.exclusion.probe_interval.count());
+  settings.set_timeout_ns(wanted.exclusion.timeout.count());
+  observed->store(settings.enabled()
+                      ? std::make_shared<messages::exclusion_timing>(wanted.exclusion)
+                      : nullptr);
+  caf::anon_send(gossip->lan(), settings);
+  if (excluder)
+    caf::anon_send(excluder, settings);
 }
 
 // The notice is the response to a probe, so each observer gets two chances to ask.
 void membership::announce_stop() {
-  if (!std::exchange(is_observed, false))
+  const auto timing = observed->load();
+  if (!timing)
     return;
+  observed->store(nullptr);
   caf::scoped_actor caller{*host.system};
-  caller->request(gossip->lan(), config.exclusion.timeout, messages::AnnounceStop{})
+  caller->request(gossip->lan(), timing->timeout, messages::AnnounceStop{})
       .receive([](const messages::Done&) {}, [](const caf::error&) {});
-  poll_until(*host.system, 2 * config.exclusion.probe_interval, [] { return false; });
+  poll_until(*host.system, 2 * timing->probe_interval, [] { return false; });
 }
 
 }  // namespace troupe::agent

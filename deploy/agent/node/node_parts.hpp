@@ -177,10 +177,13 @@ struct node_base {
 struct membership : node_base {
   std::unique_ptr<gossip_pools> gossip = {};
   actors::pool_operator_actor pools = {};
-  bool is_observed = false;  // other agents would report it if it stopped now
+  // Set while other agents would report it if it stopped.
+  shared_latest<messages::exclusion_timing> observed = make_latest<messages::exclusion_timing>();
 
   messages::result<void> start_gossip();
   void start_observer(const actors::router_actor& router);
+  void reload_exclusion(const agent_config& wanted,
+                        const actors::node_excluder_actor& excluder) const;
   void record_servers();
   void announce_stop();
   // Of the LAN pool's members, for any thread.
@@ -194,6 +197,7 @@ struct server_handles {
   std::vector<thread_readers> readers;  // of each thread
   actors::peering_actor peering;
   actors::leader_duties_actor duties;
+  actors::node_excluder_actor excluder;
 };
 
 // Raft, the readers of its state, and the leader's duties. Empty on a client agent.

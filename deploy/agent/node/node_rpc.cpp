@@ -19,6 +19,7 @@
 #include "deploy/agent/node/node_identity.hpp"
 #include "deploy/agent/node/node_parts.hpp"
 #include "messages/network/host_port.hpp"
+#include "storage/catalog/tag_fence.hpp"
 
 namespace troupe::agent {
 
@@ -113,12 +114,19 @@ void rpc_actors::start_routers() {
       needs.limits = limits;
       needs.searches_for_relays = i == 0;
       needs.signing = signing;
-      if (config.checks.external)
-        needs.prepare_external_checks = [this](messages::RegisterRequest& request) {
-          return actors::external::prepare_registration(data.storage.machine->state(), request);
-        };
+      needs.prepare_registration = [this](messages::RegisterRequest& request) {
+        const auto& state = data.storage.machine->state();
+        const auto fenced = storage::enforce_tag_fence(state, request);
+        return fenced && config.checks.external
+                   ? actors::external::prepare_registration(state, request)
+                   : fenced;
+      };
       if (config.enrollment.gives_certificates())
-        needs.enrollment = [this] { return security.enrollment_terms(); };
+        needs.enrollment = [this] {
+          auto terms = security.enrollment_terms();
+          terms.set_excludes_nodes(members.observed->load() != nullptr);  // a reload changes it
+          return terms;
+        };
       give_access(needs, *host.threads[i]);
     } else {
       needs.agent_token = [own = security.tokens] { return own_token(*own); };

@@ -193,9 +193,11 @@ void agent_actors::publish_reload(const agent_config& in_effect) {
 void agent_actors::start_keeper(std::function<messages::result<void>()> on_leave) {
   watches = std::make_unique<actors::watches::watches>(*host.threads.front());
   apply(config);
-  const auto on_reload = [this, leader = server.duties](const agent_config& wanted) {
+  const auto on_reload = [this, leader = server.duties,
+                          excluder = server.excluder](const agent_config& wanted) {
     apply(wanted);
     publish_reload(after_reload(config, wanted));
+    members.reload_exclusion(wanted, excluder);
     if (leader)
       caf::anon_send(leader, messages::DutyTick{});
   };

@@ -12,7 +12,10 @@ namespace {
 
 constexpr std::chrono::milliseconds poll_retry_min{100};
 constexpr actors::backoff poll_backoff{poll_retry_min, std::chrono::milliseconds{1600}, 25};
-constexpr std::chrono::seconds poll_timeout{330};  // the wait of 5m, and the agent's jitter
+// Each response is also the agent's heartbeat.
+constexpr std::chrono::seconds poll_wait{5};
+constexpr std::chrono::seconds poll_timeout{13};
+constexpr std::chrono::seconds first_poll_timeout{60};
 
 messages::result<messages::ProxyConfig> poll_config(agent_requests& agent, proxy_subject& subject,
                                                     const std::string& version, bool is_running) {
@@ -25,14 +28,15 @@ messages::result<messages::ProxyConfig> poll_config(agent_requests& agent, proxy
   }
   const std::string path = "/v1/agent/connect/proxy";
   const gateway::cli::api_client::parameters query{{"version", version},
-                                                   {"wait", "5m"},
+                                                   {"wait", fmt::format("{}s", poll_wait.count())},
                                                    {"patch", "true"},
                                                    {"running", is_running ? "true" : "false"}};
+  const auto timeout = is_running ? poll_timeout : first_poll_timeout;
   const auto body =
       subject.described
-          ? agent.send("POST", path, query, messages::to_json(*subject.described), poll_timeout)
+          ? agent.send("POST", path, query, messages::to_json(*subject.described), timeout)
           : agent.send("GET", path + '/' + gateway::cli::escape(subject.proxy_id, false), query, {},
-                       poll_timeout);
+                       timeout);
   if (!body)
     return body.error();
   messages::ProxyConfig config;
@@ -56,6 +60,7 @@ void watch_proxy_config(agent_requests& agent, proxy_subject subject, const conf
   bool has_started = false;
   bool is_registered = false;
   int failures = 0;
+  auto confirmed = actors::steady_now();
   while (true) {
     const auto ready = is_registered ? messages::result<void>() : events.register_gateway();
     auto config = ready ? poll_config(agent, subject, version, has_started) : ready.error();
@@ -67,9 +72,11 @@ void watch_proxy_config(agent_requests& agent, proxy_subject subject, const conf
         events.log(actors::log_level::info,
                    "proxy: configuration updates from the agent have resumed");
       has_started = true;
+      const auto previous = std::exchange(confirmed, actors::steady_now());
       failures = 0;
       if (std::exchange(version, config->version()) == config->version()) {
-        agent.pause(poll_retry_min);
+        if (confirmed - previous < poll_wait)
+          agent.pause(poll_retry_min);
       } else if (!config->has_patch()) {
         events.on_config(*std::move(config));
       } else if (!events.on_patch(*std::move(config))) {
@@ -92,7 +99,7 @@ void watch_proxy_config(agent_requests& agent, proxy_subject subject, const conf
       events.log(actors::log_level::warn,
                  fmt::format("proxy: failed to get the configuration from the agent; {}: {}",
                              has_started ? "keeping the last one and retrying" : "retrying", why));
-      events.on_outage();
+      events.on_outage(actors::steady_now() - confirmed);
     }
     agent.pause(std::chrono::ceil<std::chrono::milliseconds>(
         poll_backoff.delay(failures++, actors::random_seed())));

@@ -16,9 +16,10 @@ struct config_events {
   std::function<void(actors::log_level, const std::string&)> log;
   std::function<void(messages::ProxyConfig)> on_config;
   std::function<bool(messages::ProxyConfig)> on_patch;  // false: it does not fit
-  std::function<void()> on_outage;                      // the last configuration still holds
-  std::function<void(const std::string&)> on_refusal;   // it no longer does
-  std::function<void(const std::string&)> on_failure;   // before the first one; the watch ends
+  std::function<void(std::chrono::nanoseconds age)>
+      on_outage;                                       // the last configuration still holds
+  std::function<void(const std::string&)> on_refusal;  // it no longer does
+  std::function<void(const std::string&)> on_failure;  // before the first one; the watch ends
   // Before the first request, and after the agent has lost the registration.
   std::function<messages::result<void>()> register_gateway;
 };

@@ -120,10 +120,10 @@ config_events proxy_process::events() {
           },
       .on_patch = [this](messages::ProxyConfig response) { return patch(std::move(response)); },
       .on_outage =
-          [this] {
-            to_data_plane([this] {
+          [this](std::chrono::nanoseconds age) {
+            to_data_plane([this, age] {
               if (sidecar_)
-                sidecar_->mark_outdated();
+                sidecar_->mark_outdated(age);
             });
           },
       .on_refusal =

@@ -10,6 +10,7 @@
 #include "gateway/cli/command.hpp"
 #include "gateway/cli/commands/intention_impact.hpp"
 #include "gateway/cli/commands/peer_names.hpp"
+#include "gateway/cli/commands/sidecar_impact.hpp"
 #include "gateway/cli/json_text.hpp"
 #include "messages/config_entry/definition.hpp"
 #include "messages/config_entry/entry_text.hpp"
@@ -153,6 +154,7 @@ int write_entry(const command& self, const std::vector<std::string>& args, const
   const auto name = name_of(*entry).text();
   if (entry->has_service_intentions())
     warn_of_cut_traffic(client, entry->service_intentions(), with);
+  warn_of_closed_sidecars(client, *entry, with);
   const auto answer = client.expect("PUT", "/v1/config", only.query(), body);
   if (!answer)
     return failed_request(with, "Error writing config entry " + name, answer.error());
@@ -213,6 +215,12 @@ int delete_entry(const command& self, const std::vector<std::string>& args, cons
     emptied.set_name(doomed.name);
     warn_of_cut_traffic(client, emptied, with);
   }
+  ConfigEntry no_defaults;
+  if (doomed.kind == "service-defaults")
+    no_defaults.mutable_service_defaults()->set_name(doomed.name);
+  else if (doomed.kind == "proxy-defaults")
+    no_defaults.mutable_proxy_defaults();
+  warn_of_closed_sidecars(client, std::move(no_defaults), with);
   const auto answer = client.expect("DELETE", doomed.path(), only.query());
   if (!answer)
     return failed_request(with, "Error deleting config entry " + doomed.text(), answer.error());

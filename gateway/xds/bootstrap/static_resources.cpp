@@ -148,11 +148,14 @@ object extension_json(const std::string& name, const std::string& type, const ob
 
 object agent_cluster(const bootstrap_input& input) {
   auto cluster = static_cluster(agent_cluster_name, input.agent, "1s");
+  // Otherwise Envoy would wait forever on a dead connection, and hear of no deny.
+  const auto pings =
+      member_json("connection_keepalive", object{{"interval", "5s"}, {"timeout", "8s"}});
   cluster["typed_extension_protocol_options"] = member_json(
       "envoy.extensions.upstreams.http.v3.HttpProtocolOptions",
       typed_json(
           "extensions.upstreams.http.v3.HttpProtocolOptions",
-          member_json("explicit_http_config", member_json("http2_protocol_options", object()))));
+          member_json("explicit_http_config", member_json("http2_protocol_options", pings))));
   if (input.agent_tls)
     cluster["transport_socket"] = agent_transport(*input.agent_tls);
   return cluster;

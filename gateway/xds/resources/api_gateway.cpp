@@ -170,6 +170,7 @@ class api_gateway_resources {
     if (is_tcp) {
       const auto& backend = *backends_.at(bound.tcp_routes.front()->services(0).name());
       add_tcp_proxy(config_, stat_prefix, cluster_name_of(backend), chain);
+      retry_beyond_zone(backend, chain);
     } else if (auto added = add_http(bound, stat_prefix, chain); !added) {
       return added;
     }

@@ -5,6 +5,7 @@
 #include <fmt/format.h>
 
 #include "gateway/xds/resources/clusters.hpp"
+#include "gateway/xds/resources/dead_instances.hpp"
 #include "gateway/xds/resources/envoy_values.hpp"
 #include "gateway/xds/resources/settings_report.hpp"
 #include "messages/extensions/authz_rules.hpp"
@@ -56,6 +57,8 @@ void set_http_check(const m::AuthzArguments::HttpService& wanted, const std::str
   service.mutable_server_uri()->set_uri(cluster);  // required, but not used
   service.mutable_server_uri()->set_cluster(cluster);
   set_check_timeout(wanted.target(), *service.mutable_server_uri()->mutable_timeout());
+  if (wanted.target().uri().empty())
+    set_check_retries(service.server_uri().timeout(), *service.mutable_retry_policy());
   service.set_path_prefix(wanted.path_prefix());
   add_check_headers(wanted.authorization_request().headers_to_add(),
                     *service.mutable_authorization_request()->mutable_headers_to_add());
@@ -86,6 +89,8 @@ Filter basic_authz_filter(const m::AuthzArguments::Settings& wanted, const std::
     service.mutable_envoy_grpc()->set_cluster_name(cluster);
     service.mutable_envoy_grpc()->set_authority(wanted.grpc_service().authority());
     set_check_timeout(wanted.grpc_service().target(), *service.mutable_timeout());
+    if (wanted.grpc_service().target().uri().empty())
+      set_check_retries(service.timeout(), *service.mutable_retry_policy());
     add_check_headers(wanted.grpc_service().initial_metadata(),
                       *service.mutable_initial_metadata());
   }

@@ -32,7 +32,8 @@ load_assignment assignment_of(const std::string& name, const m::ProxyTarget& tar
   assignment.set_cluster_name(name);
   for (const auto& endpoint : target.endpoints()) {
     if (endpoint.address().empty() || !values::is_port(endpoint.port()) ||
-        (!with_host_names && is_host_name(endpoint)))
+        (!with_host_names && is_host_name(endpoint)) ||
+        (may_eject_all(target) && !endpoint.healthy()))
       continue;
     const int priority = endpoint.standby() ? 1 : 0;
     while (assignment.endpoints_size() <= priority) {
@@ -49,7 +50,7 @@ load_assignment assignment_of(const std::string& name, const m::ProxyTarget& tar
     added.mutable_load_balancing_weight()->set_value(
         static_cast<std::uint32_t>(std::clamp(endpoint.weight(), 1, heaviest)));
   }
-  if (assignment.endpoints_size() > 1)
+  if (assignment.endpoints_size() > 1 || may_eject_all(target))
     assignment.mutable_policy()->mutable_overprovisioning_factor()->set_value(
         until_none_is_healthy);
   return assignment;
@@ -75,15 +76,34 @@ void resolve_by_dns(cluster_message& cluster) {
   cluster.set_dns_lookup_family(cluster_message::V4_PREFERRED);
 }
 
+// Once all instances are ejected, Envoy
+// panics and uses them all, so such a cluster must not list the critical ones.
+void allow_full_ejection(bool is_zoned_tcp, cluster_message& cluster) {
+  auto& outliers = *cluster.mutable_outlier_detection();
+  outliers.mutable_max_ejection_percent()->set_value(100);
+  // A TCP retry leaves the zone only by ejection, and only failures to connect count.
+  if (is_zoned_tcp) {
+    outliers.mutable_consecutive_5xx()->set_value(1);
+  } else {
+    // A few requests that the application fails with 500 must not eject all of its instances.
+    outliers.mutable_enforcing_consecutive_5xx();
+    outliers.mutable_enforcing_consecutive_gateway_failure()->set_value(100);
+    outliers.mutable_enforcing_failure_percentage()->set_value(100);
+    outliers.mutable_failure_percentage_minimum_hosts()->set_value(1);
+  }
+  auto& balancer = *cluster.mutable_common_lb_config();
+  balancer.mutable_healthy_panic_threshold()->set_value(1);
+  balancer.mutable_update_merge_window();  // by default, an ejection may wait for a second
+}
+
 cluster_message target_cluster(const std::string& name, const m::ProxyTarget& target,
                                const std::string& protocol, bool has_failover, resource_set& out) {
   auto cluster = bare_cluster(name, target.connect_timeout(), protocol);
   cluster.set_alt_stat_name(name);
   // Else Envoy sends traffic to unhealthy instances once they are the majority.
   cluster.mutable_common_lb_config()->mutable_healthy_panic_threshold();
-  // Retries stay within a priority, so a dead zone must be ejected as a whole.
-  if (target.prefers_locality())
-    cluster.mutable_outlier_detection()->mutable_max_ejection_percent()->set_value(50);
+  if (may_eject_all(target))
+    allow_full_ejection(target.prefers_locality() && protocol == "tcp", cluster);
   auto assignment = assignment_of(name, target, true);
   if (has_failover)
     assignment.mutable_policy()->mutable_overprovisioning_factor()->set_value(
@@ -123,6 +143,12 @@ void set_circuit_breakers(const opaque_config& limits, cluster_thresholds& thres
 
 void set_outlier_detection(const opaque_config& check,
                            envoy::config::cluster::v3::OutlierDetection& into) {
+  if (check.number("max_failures").value_or(0) > 0 || check.number("enforcing_consecutive_5xx")) {
+    // The operator's rule replaces those of allow_full_ejection().
+    into.clear_enforcing_consecutive_5xx();
+    into.clear_enforcing_consecutive_gateway_failure();
+    into.clear_enforcing_failure_percentage();
+  }
   if (const auto interval = check.duration("interval").value_or(0); interval > 0)
     values::set_duration(interval, *into.mutable_interval());
   if (const auto time = check.duration("base_ejection_time").value_or(0); time > 0)

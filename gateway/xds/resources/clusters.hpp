@@ -23,6 +23,12 @@ std::string protocol_of(const m::ProxyUpstream& upstream);
 m::result<void> add_upstream_clusters(const m::ProxyConfig& config,
                                       const m::ProxyUpstream& upstream, resource_set& out);
 
+// One dead instance that is not ejected would keep all of its zone's traffic, or deny its share of
+// requests.
+inline bool may_eject_all(const m::ProxyTarget& target) {
+  return target.prefers_locality() || target.authorizes();
+}
+
 // Without TLS. Its endpoints come by EDS; host names are resolved by Envoy instead.
 cluster_message make_cluster(const std::string& name, const m::ProxyTarget& target,
                              const std::string& protocol, resource_set& out);

@@ -17,6 +17,13 @@ bool remove_undelivered_mark(http_manager& manager);
 void add_retrying_routes(const m::ProxyConfig& config,
                          envoy::config::route::v3::RouteConfiguration routes, resource_set& out);
 
+// For the TCP proxy that ends the chain.
+void retry_beyond_zone(const m::ProxyUpstream& upstream, listener_v3::FilterChain& chain);
+// An authorization check has no effect, so any failure is retried. `timeout` is that of the whole
+// check.
+void set_check_retries(const google::protobuf::Duration& timeout,
+                       envoy::config::core::v3::RetryPolicy& policy);
+
 void set_unacknowledged_timeout(const m::ProxyConfig& config, const std::string& protocol,
                                 cluster_message& cluster);
 

@@ -15,8 +15,9 @@ std::optional<endpoint_plan> plan_endpoint_updates(const m::ProxyConfig& config,
   std::set<std::string> claimed;
   for (const auto& each : m::targets_in_order(config)) {
     const auto name = target_cluster_name(config.upstreams(each.upstream), *each.id);
-    auto& names =
-        plan.emplace_back(endpoint_names{name, "failover-target~" + name, each.target->unknown()});
+    auto& names = plan.emplace_back(
+        endpoint_names{name, "failover-target~" + name, each.target->unknown(),
+                       each.target->prefers_locality(), each.target->authorizes()});
     for (auto* candidate : {&names.alone, &names.in_failover}) {
       if (!built.has(resource_type::endpoints, *candidate))
         candidate->clear();
@@ -41,6 +42,8 @@ std::optional<resource_set::by_name> build_endpoints(const endpoint_plan& plan,
   for (const auto& names : plan) {
     m::ProxyTarget target;
     target.set_unknown(names.is_placeholder);
+    target.set_prefers_locality(names.prefers_locality);
+    target.set_authorizes(names.authorizes);
     target.mutable_endpoints()->Swap((changed++)->mutable_endpoints());
     if (!names.alone.empty()) {
       make_cluster(names.alone, target, {}, out);

@@ -18,6 +18,8 @@ struct endpoint_names {
   std::string alone;
   std::string in_failover;
   bool is_placeholder = false;
+  bool prefers_locality = false;
+  bool authorizes = false;
 };
 using endpoint_plan = std::vector<endpoint_names>;
 

@@ -8,6 +8,7 @@
 
 #include <fmt/format.h>
 
+#include "actors/runtime/digest.hpp"
 #include "gateway/xds/resources/authz_filter.hpp"
 #include "gateway/xds/resources/envoy_json.hpp"
 #include "gateway/xds/resources/filter_list.hpp"
@@ -18,6 +19,7 @@
 #include "messages/extensions/authz_rules.hpp"
 #include "messages/extensions/extension.hpp"
 #include "messages/go_compat/go_quote.hpp"
+#include "messages/text/hex.hpp"
 
 namespace troupe::gateway::xds {
 
@@ -75,17 +77,44 @@ class extension_filters {
   extension_filters(const m::ProxyConfig& config, listener_side side, resource_set& out)
       : config_(config), is_inbound_(side == listener_side::inbound), out_(out) {}
 
-  m::result<void> add(m::extensions::extension wanted) {
+  m::result<void> add(m::extensions::extension wanted, const m::EnvoyExtension& written) {
     const bool is_lua = wanted.name == m::extensions::lua_name;
     auto cluster = is_lua ? authz_cluster() : add_authz_cluster(config_, wanted.authz, out_);
     if (!cluster)
       return cluster.error();
-    // An edit keeps the name, so it reaches open connections.
-    auto name =
-        fmt::format("{}{}.{}.{}", envoy_extension_prefix, is_inbound_ ? "inbound" : "outbound",
-                    is_lua ? "lua" : "ext-authz", counts_[wanted.name]++);
-    all_.push_back({std::move(wanted), std::move(name), *std::move(cluster)});
+    all_.push_back(
+        {std::move(wanted), actors::sha256_digest_of(serialized(written)), *std::move(cluster)});
     return {};
+  }
+
+  // A draining listener runs whatever its filters' names now stand for. So a name covers the
+  // position and all the other extensions of its kind: it gets new content only by an edit of that
+  // one extension, which thus reaches open connections. Any other change takes new names, and
+  // leaves the old ones as they were.
+  void assign_names() {
+    std::map<std::string, std::vector<named_filter*>> by_kind;
+    for (auto& each : all_)
+      by_kind[each.wanted.name == m::extensions::lua_name ? "lua" : "ext-authz"].push_back(&each);
+    for (const auto& [kind, filters] : by_kind) {
+      std::vector<std::string> following(filters.size() + 1);
+      std::map<std::string, int> copies;
+      for (auto at = filters.size(); at-- > 0;) {
+        following[at] = actors::sha256_digest_of(filters[at]->digest + following[at + 1]);
+        ++copies[filters[at]->digest];
+      }
+      std::string preceding;
+      for (std::size_t at = 0; at < filters.size(); ++at) {
+        auto& each = *filters[at];
+        each.name = fmt::format("{}{}.{}.{}", envoy_extension_prefix,
+                                is_inbound_ ? "inbound" : "outbound", kind, at);
+        // Two edits could replace both copies of a guard that is configured throughout.
+        const auto others =
+            preceding + (copies[each.digest] > 1 ? each.digest : "") + following[at + 1];
+        if (!others.empty())
+          each.name += "." + m::to_hex(actors::sha256_digest_of(others).substr(0, 8));
+        preceding = actors::sha256_digest_of(preceding.append(each.digest));
+      }
+    }
   }
 
   void apply_to(listener_v3::Listener& listener) {
@@ -100,8 +129,9 @@ class extension_filters {
  private:
   struct named_filter {
     m::extensions::extension wanted;
-    std::string name;
+    std::string digest;  // as written
     authz_cluster cluster;
+    std::string name = {};
   };
 
   void apply_to(listener_v3::FilterChain& chain, const std::string& listener) {
@@ -171,7 +201,6 @@ class extension_filters {
   bool is_inbound_;
   resource_set& out_;
   std::vector<named_filter> all_;
-  std::map<std::string, int> counts_;
 };
 
 bool is_generated_inbound(const listener_v3::Listener& listener, std::string_view prefix) {
@@ -219,9 +248,11 @@ m::result<void> apply_extensions(const m::ProxyConfig& config, resource_set& out
     auto& filters = wanted.listeners == listener_side::inbound ? inbound : outbound;
     if (const auto why = reason_to_skip(proxy, wanted); !why.empty())
       out.warn("an Envoy extension has no effect: " + why);
-    else if (auto added = filters.add(std::move(wanted)); !added)
+    else if (auto added = filters.add(std::move(wanted), written); !added)
       return added;
   }
+  inbound.assign_names();
+  outbound.assign_names();
   for (auto& [name, built] : out.of(resource_type::listener)) {
     listener_v3::Listener listener;
     m::ensure(listener.ParseFromString(built.bytes));

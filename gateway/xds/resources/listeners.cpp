@@ -241,6 +241,7 @@ m::result<void> add_upstream_filter(const m::ProxyConfig& config, const m::Proxy
     const auto cluster = cluster_name_of(upstream);
     add_tcp_proxy(config, upstream_stat_prefix(upstream),
                   cluster.empty() ? "unavailable~" + upstream.name() : cluster, chain);
+    retry_beyond_zone(upstream, chain);
     return {};
   }
   // By RDS even without a router, so that adding one leaves the listener as it is.

@@ -1,5 +1,6 @@
 #include "gateway/xds/resources/proxy_resources.hpp"
 
+#include "gateway/xds/resources/endpoint_updates.hpp"
 #include "gateway/xds/resources/extensions.hpp"
 #include "gateway/xds/resources/settings_report.hpp"
 #include "gateway/xds/resources/tls.hpp"
@@ -35,6 +36,12 @@ m::result<resource_set> build_resources(const m::ProxyConfig& config) {
   if (config.has_leaf())
     add_leaf_secret(config.leaf(), out);
   add_roots_secret(config, out);
+  for (const auto& upstream : config.upstreams()) {
+    for (const auto& [id, target] : upstream.targets()) {
+      if (target.prefers_locality())
+        out.zoned_clusters().insert(target_cluster_name(upstream, id));
+    }
+  }
   if (auto added = add_resources_of_kind(config, out); !added)
     return added.error();
   if (auto applied = apply_extensions(config, out); !applied)

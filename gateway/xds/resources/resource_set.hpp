@@ -69,11 +69,14 @@ class resource_set {
   const std::set<std::string>& warnings() const { return warnings_; }
   // Whom each filter that enforces intentions admits.
   callers_by_filter& admitted() { return admitted_; }
+  // Those that prefer the caller's zone.
+  std::set<std::string>& zoned_clusters() { return zoned_clusters_; }
 
  private:
   std::array<by_name, resource_types> all_;
   std::set<std::string> warnings_;
   callers_by_filter admitted_;
+  std::set<std::string> zoned_clusters_;
   bool adds_placeholders_ = false;
   bool is_partial_ = false;
 };

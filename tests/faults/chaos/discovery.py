@@ -40,16 +40,18 @@ def reads(node, path, blocking=False):
 
 
 def merged_reads(node, remote, blocking=False):
-    """Of all datacenters. A header excuses missing items, but not for a watch that has seen them."""
-    api, index, has_seen = Api(node, 6), 0, False
+    """Of all datacenters. A header excuses missing items, but not for a watch that has seen them since its agent started."""
+    api, index, seen_by = Api(node, 6), 0, None
     while True:
+        process = node.process
         response = api.get(f"{HEALTH}&stale&dc=*&deadline=1s&index={index}&wait=3s")
         if response.status != 200:
             yield None, summary(response)
             continue
         count = first_missing(number_of(row) for row in response.json() if row["Node"]["Datacenter"] == remote)
         if blocking:
-            index, has_seen = response.headers["x-consul-index"], has_seen or count > 0
+            index, seen_by = response.headers["x-consul-index"], process if count > 0 else seen_by
+        has_seen = seen_by is node.process
         yield count if has_seen or remote not in response.headers.get("x-troupe-unreachable", "") else None, summary(response)
 
 

@@ -14,6 +14,7 @@ class exclusions : public ::testing::Test {
     m::Command command;
     auto& request = *command.mutable_register_();
     request.set_node({node});
+    *request.mutable_service() = next_;
     request.mutable_service()->set_service("Web");
     if (!destination.empty()) {
       request.mutable_service()->set_kind("connect-proxy");
@@ -32,7 +33,7 @@ class exclusions : public ::testing::Test {
       unresponsive[{each}] = output;
     for (writes_ = 0; writes_ < 10; ++writes_) {
       m::Command command;
-      *command.mutable_txn() = plan_exclusions(server_.read(), unresponsive).changes;
+      *command.mutable_txn() = plan_exclusions(server_.read(), unresponsive, exceptions_).changes;
       if (command.txn().ops().empty())
         break;
       EXPECT_TRUE(server_.run(command).result.done());
@@ -46,6 +47,8 @@ class exclusions : public ::testing::Test {
   temporary_directory directory_;
   replica server_{directory_.path() / "data"};
   int writes_ = 0;
+  m::NodeService next_;  // its tags and metadata
+  exclusion_exceptions exceptions_;
 };
 
 TEST_F(exclusions, follow_the_number_of_healthy_instances_and_keep_their_choice) {
@@ -120,6 +123,44 @@ TEST_F(exclusions, take_as_many_as_the_limits_allow_in_one_write) {
               std::min((all["passing"] + all["warning"]) / 2,
                        wanted["warning"] + std::min(wanted["passing"], all["passing"] / 2)));
   }
+}
+
+TEST_F(exclusions, leave_every_combination_of_tags_an_instance) {
+  std::mt19937 random(96);  // NOLINT(cert-msc32-c,cert-msc51-cpp)
+  std::map<char, unsigned> tags;
+  std::size_t total = 0;
+  for (int step = 0; step < 150; ++step) {
+    const auto changed = static_cast<char>('a' + random() % 8);
+    tags[changed] = random() % 8;
+    next_.clear_tags();
+    for (const unsigned bit : {1U, 2U, 4U}) {
+      if ((tags[changed] & bit) != 0)
+        next_.add_tags(std::to_string(bit));
+    }
+    add(changed);
+    std::string nodes;
+    for (const auto& [node, own] : tags)
+      nodes.append(random() % 2, node);
+    const auto out = excluded_of(nodes);
+    ASSERT_LE(writes_, 1);
+    total += out.size();
+    for (const char each : out)
+      ASSERT_TRUE(std::ranges::any_of(tags, [&](const auto& other) {
+        return out.find(other.first) == std::string::npos && (tags[each] & ~other.second) == 0;
+      }));
+  }
+  EXPECT_GT(total, 150U);
+}
+
+TEST_F(exclusions, hold_a_responding_node_only_if_an_equal_instance_remains) {
+  add('a');
+  (*next_.mutable_meta())["shard"] = "2";
+  add('b');
+  EXPECT_EQ(excluded_of("b"), "b");
+  exceptions_.responding = {"b"};
+  EXPECT_EQ(excluded_of("b"), "");
+  add('c');
+  EXPECT_EQ(excluded_of("b"), "b");
 }
 
 }  // namespace

@@ -8,6 +8,7 @@ function subject_of({Kind: kind, Node: node, ServiceName: service, Name: name}) 
   if (kind === "leader") return "Leader";
   if (kind === "peering") return ["Peering with ", user_text(name)];
   if (kind === "check") return [user_text(service || node), ": ", user_text(name)];
+  if (kind === "tag") return ["Tag ", user_text(name), " of ", user_text(service), " on ", user_text(node)];
   if (kind === "member") return ["Node ", user_text(node)];
   if (kind === "server") return ["Server ", user_text(node)];
   if (kind === "session") return ["Session ", name && [user_text(name), " "], "on ", user_text(node)];

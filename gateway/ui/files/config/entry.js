@@ -73,6 +73,25 @@ function body_of(text, kind, name, stored) {
   return map_typed_values(entry, exact);
 }
 
+/** For an entry whose Envoy extensions or protocol change. @param {any} entry @param {any} stored */
+function extension_warning(entry, stored) {
+  const [key] = spellings(entry, "envoyextensions");
+  const summary = (/** @type {any} */ of, /** @type {any} */ list) =>
+    stringify_json([of?.Protocol, of?.Config?.protocol, map_typed_values(list ?? [], leaf => leaf ?? undefined)], 0);
+  if (!entry[key]?.length || summary(entry, entry[key]) === summary(stored, stored?.EnvoyExtensions)) return null;
+  return h(
+    "div",
+    {class: "callout error", role: "alert"},
+    h("strong", {}, "This change can close sidecars"),
+    h(
+      "p",
+      {},
+      "A sidecar that cannot run a protective extension closes its listeners: the built-in proxy, and Envoy if the " +
+        "extension needs HTTP and the protocol is TCP.",
+    ),
+  );
+}
+
 /** Of an API gateway or a route. @param {any} entry */
 const conditions_of = entry =>
   (entry?.Status?.Conditions ?? []).map((/** @type {any} */ {Type, Status, Message, Reason, Resource}) => {
@@ -99,6 +118,8 @@ export function open_entry(kind, name, frame) {
   const [conditions, delete_slot] = [h("div", {}), h("span", {})];
   const primary = primary_notice("Config entries");
   const warning = ["The ", kind, " entry ", user_text(name), " will be deleted in all datacenters."];
+  /** @type {any} */
+  let stored = null;
   /** @type {Draft} */
   const draft = new Draft(frame, {
     noun: "config entry",
@@ -108,6 +129,7 @@ export function open_entry(kind, name, frame) {
     buttons: delete_slot,
     load: entry => editor.load(text_of(entry ?? template_of(kind, name)), "json"),
     show: entry => {
+      stored = entry;
       redraw(conditions, conditions_of(entry).length > 0 && h("h3", {}, "Status"), conditions_of(entry));
       redraw(delete_slot, entry && action("Delete", () => draft.remove(warning), {needs, class: "danger"}));
     },
@@ -120,8 +142,11 @@ export function open_entry(kind, name, frame) {
       return null;
     },
     impact: is_removal =>
-      kind === "service-intentions" &&
-      impact_of(is_removal ? {Kind: kind, Name: name} : body_of(editor.text, kind, name, null)),
+      kind === "service-intentions"
+        ? impact_of(is_removal ? {Kind: kind, Name: name} : body_of(editor.text, kind, name, null))
+        : !is_removal &&
+          kind.endsWith("-defaults") &&
+          Promise.resolve(extension_warning(body_of(editor.text, kind, name, null), stored)),
     write: entry => write("PUT", `config?cas=${entry?.ModifyIndex ?? 0}`, body_of(editor.text, kind, name, entry)),
     remove: entry => write("DELETE", `${path}?cas=${entry.ModifyIndex}`),
     removed: () => (location.hash = place("config", kind)),

@@ -154,7 +154,10 @@ TEST_F(local_registry_proxies_test, follows_the_token_that_syncs_the_service) {
   world.run();
   EXPECT_EQ(last_query().context().agent_token(), "secret");
   fail(m::errc::forbidden);
+  EXPECT_FALSE(last_query().context().token_only()) << "the node's own credentials are next";
+  fail(m::errc::forbidden);
   const auto& proxy = reports.back().changed(0);
+  EXPECT_TRUE(proxy.lacks_central_config());
   EXPECT_EQ(proxy.caller().agent_token(), "secret");
   EXPECT_EQ(m::to_json(proxy.service().proxy().config()), R"({"protocol":"http"})");
 }
