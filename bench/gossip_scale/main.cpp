@@ -2,6 +2,7 @@
 #include <atomic>
 #include <csignal>
 #include <cstdio>
+#include <filesystem>
 #include <map>
 #include <string>
 #include <vector>
@@ -46,12 +47,14 @@ int main(int argc, char** argv) {
     const int status = found->second({args.begin() + 1, args.end()}, stop);
     return wants_help ? 0 : status;
   }
+  const auto name = std::filesystem::path(argv[0]).filename();
   std::fprintf(wants_help ? stdout : stderr,
-               "usage: gossip_scale tune|simulate|paper|live [options]\n"
+               "usage: %s tune|simulate|paper|live [options]\n"
                "  tune      find gossip_lan or gossip_wan settings for a pool\n"
                "  simulate  run one scenario in virtual time\n"
                "  paper     repeat the Lifeguard paper's experiments\n"
                "  live      run real members over UDP and TCP (only with bench/gossip_scale/run)\n"
-               "Run gossip_scale COMMAND -help for the options.\n");
+               "Run %s COMMAND -help for the options.\n",
+               name.c_str(), name.c_str());
   return wants_help ? 0 : 2;
 }
