@@ -113,7 +113,11 @@ void raft_core::on_install_snapshot(const std::string& from,
     ++ignored_.snapshot;
     return;
   }
-  if (request.offset() != receiving_->next_offset)
+  // A delayed first chunk has discarded acknowledged data. The leader would ignore any lower offset
+  // but 0 as stale.
+  if (request.offset() > receiving_->next_offset)
+    return answer_snapshot(from, request, 0, false);
+  if (request.offset() < receiving_->next_offset)
     return answer_snapshot(from, request, receiving_->next_offset, false);
   take_piece(request);
 }

@@ -536,6 +536,57 @@ TEST(raft_core, a_wiped_founder_does_not_lead_on_the_configuration_that_it_is_se
   EXPECT_EQ(core.status().role, role_name::follower);
 }
 
+// Server "b", which starts with an empty disk and stores everything at once.
+struct empty_follower {
+  storage::memory_raft_log disk;
+  prng random{1};
+  time_point now{std::chrono::seconds{50}};
+  std::optional<raft_core> core;
+
+  empty_follower() {
+    raft_options options;
+    options.self = {"b"};
+    core.emplace(options, messages::HardState{}, disk, random, now);
+  }
+  RaftMessage respond_to(RaftMessage message) {
+    message.set_from("a");
+    message.set_to("b");
+    core->receive(message, now);
+    auto output = core->take_output(now);
+    if (output.must_persist()) {
+      disk.append(output.appended, output.hard_state);
+      core->on_persisted(output.number, now);
+    }
+    if (output.piece) {
+      core->on_piece_stored(output.piece->reception);
+      output = core->take_output(now);
+    }
+    return (output.messages_now.empty() ? output.messages_once_durable : output.messages_now).at(0);
+  }
+};
+
+TEST(raft_core, a_gap_in_a_snapshot_restarts_the_transfer) {
+  empty_follower follower;
+  const auto send_chunk = [&](std::uint64_t transfer, std::uint64_t offset) {
+    RaftMessage message;
+    auto& chunk = *message.mutable_install_snapshot();
+    chunk.set_term(1);
+    chunk.set_last_index(9);
+    chunk.set_last_term(1);
+    chunk.set_transfer(transfer);
+    chunk.set_offset(offset);
+    chunk.set_data(std::string(10, 'x'));
+    return follower.respond_to(message).install_snapshot_reply().next_offset();
+  };
+  ASSERT_EQ(send_chunk(2, 0), 10U);
+  ASSERT_EQ(send_chunk(2, 10), 20U);
+  EXPECT_EQ(send_chunk(2, 0), 20U) << "a duplicate alone restarts nothing";
+  // Two delayed first chunks discard what was acknowledged.
+  ASSERT_EQ(send_chunk(1, 0), 10U);
+  ASSERT_EQ(send_chunk(2, 0), 10U);
+  EXPECT_EQ(send_chunk(2, 20), 0U);
+}
+
 class raft_transcript : public testing::TestWithParam<const char*> {};
 
 TEST_P(raft_transcript, is_followed) {
