@@ -71,6 +71,9 @@ class follower_progress {
   // What of log_vocabulary it knows; unset: it has not answered yet.
   std::optional<unsigned> vocabulary() const { return vocabulary_; }
   void knows(unsigned vocabulary) { vocabulary_ = vocabulary; }
+  // It has reported that it is not refilling, so it would take part in an election.
+  bool can_vote() const { return can_vote_; }
+  void set_can_vote(bool can_vote) { can_vote_ = can_vote; }
   // The logs agree up to here.
   void accepted(messages::log_index match, time_point now);
   // They do not agree at `refused_prev`, but may at the entry before `hint`. False: an answer that
@@ -126,6 +129,7 @@ class follower_progress {
   half_duty duty_;
   bool is_recovering_ = false;
   messages::log_index told_committed_{};
+  bool can_vote_ = false;
   bool replicating_ = false;
   bool probe_under_way_ = false;
   std::deque<sent_message> in_flight_;  // replicating: those that are not acknowledged yet

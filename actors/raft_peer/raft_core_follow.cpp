@@ -66,6 +66,7 @@ void raft_core::on_append_entries(const std::string& from, const messages::Appen
   reply.set_term(hard_state_.term());
   reply.set_vocabulary(messages::log_vocabulary);
   reply.set_success(true);
+  reply.set_refilling(hard_state_.refilling());
   reply.set_can_take_over(offer_takeover(request.leader_stall_ms(), now));
   reply.set_match_index(match.value);
   echo(request, reply);

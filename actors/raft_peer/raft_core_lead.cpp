@@ -189,6 +189,9 @@ void raft_core::on_append_reply(const std::string& from, const messages::AppendR
   const bool wrong = is_seeded(seeded_fault::counts_its_lease_from_answers);
   progress->echoed(wrong ? now : sent_at, reply.read_round(), now);
   progress->knows(reply.vocabulary());
+  // A rejection may be sent before the end of a refill is durable.
+  if (reply.success() || reply.refilling())
+    progress->set_can_vote(!reply.refilling());
   if (reply.success()) {
     progress->accepted({reply.match_index()}, now);
     advance_commit();

@@ -170,7 +170,7 @@ bool raft_core::keeps_quorum_without(const server_id& id, time_point since,
     if (voter == options_.self.value)
       return log_.durable_index() >= stored;
     const auto& peer = lead->peers.at(voter);
-    return peer.echoed_send_time() >= since && peer.match_index() >= stored;
+    return peer.can_vote() && peer.echoed_send_time() >= since && peer.match_index() >= stored;
   });
   return 2 * live > std::ssize(voters) - 1;
 }
@@ -220,6 +220,9 @@ void raft_core::advance_servers(time_point now) {
     return;
   }
   if (!lead.joining->is_done || !may_change_servers())
+    return;
+  // Only a leader can end a refill, and electing one might need this server's vote.
+  if (!peer->second.can_vote())
     return;
   // It acknowledges entries before it stops at them, so its vote could cost the quorum.
   const auto level = configuration().feature_level();

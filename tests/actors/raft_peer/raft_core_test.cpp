@@ -587,6 +587,66 @@ TEST(raft_core, a_gap_in_a_snapshot_restarts_the_transfer) {
   EXPECT_EQ(send_chunk(2, 20), 0U);
 }
 
+// Sends the leader's log up to `last`, and delivers the response.
+void replicate_up_to(lone_leader& leader, empty_follower& follower, messages::log_index last) {
+  RaftMessage message;
+  auto& request = *message.mutable_append_entries();
+  request.set_term(leader.core->status().term.value);
+  request.set_last_log_index(leader.core->status().last.index.value);
+  request.set_sent_at_ns(static_cast<std::uint64_t>(leader.now.time_since_epoch().count()));
+  for (const auto& entry : leader.disk.entries({1}, last.value, 1 << 20))
+    *request.add_entries() = entry;
+  leader.core->receive(follower.respond_to(message), leader.now);
+  leader.settle();
+}
+
+TEST(raft_core, a_refilling_server_is_not_promoted) {
+  lone_leader one;
+  empty_follower follower;
+  ASSERT_TRUE(one.core->add_server(voter("b"), one.now));
+  const auto round_end = one.core->status().last.index;
+  ASSERT_TRUE(one.core->propose("write"));
+  one.settle();
+  replicate_up_to(one, follower, round_end);
+  ASSERT_TRUE(follower.core->is_refilling());
+  EXPECT_TRUE(one.core->configuration().servers(1).non_voter());
+  replicate_up_to(one, follower, one.core->status().last.index);
+  EXPECT_FALSE(one.core->configuration().servers(1).non_voter());
+}
+
+TEST(raft_core, a_snapshot_alone_does_not_promote_a_server) {
+  lone_leader one;
+  ASSERT_TRUE(one.core->add_server(voter("b"), one.now));
+  one.settle();
+  RaftMessage message;
+  message.set_from("b");
+  message.set_to("a");
+  auto& reply = *message.mutable_install_snapshot_reply();
+  reply.set_term(one.core->status().term.value);
+  reply.set_last_index(one.core->status().last.index.value);
+  reply.set_done(true);
+  one.core->receive(message, one.now);
+  one.settle();
+  EXPECT_TRUE(one.core->configuration().servers(1).non_voter());
+  one.answer("b", reply.last_index());
+  EXPECT_FALSE(one.core->configuration().servers(1).non_voter());
+}
+
+TEST(raft_core, a_refilling_voter_does_not_count_toward_the_quorum_after_a_removal) {
+  lone_leader one;
+  ASSERT_TRUE(one.core->add_server(voter("b"), one.now));
+  one.settle();
+  one.answer("b", one.core->status().last.index.value);
+  const auto stored = one.core->status().last.index;
+  ASSERT_TRUE(one.core->propose("write"));
+  one.settle();
+  empty_follower wiped;
+  replicate_up_to(one, wiped, stored);
+  EXPECT_FALSE(one.core->keeps_quorum_without({"a"}, one.now, stored));
+  replicate_up_to(one, wiped, one.core->status().last.index);
+  EXPECT_TRUE(one.core->keeps_quorum_without({"a"}, one.now, stored));
+}
+
 class raft_transcript : public testing::TestWithParam<const char*> {};
 
 TEST_P(raft_transcript, is_followed) {
