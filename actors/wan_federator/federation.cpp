@@ -123,6 +123,8 @@ std::vector<std::string> missing_in_wan(const seen_pools& seen) {
   for (const auto& member : seen.wan.members()) {
     if (member.status() == Member::ALIVE)
       known.insert(messages::tag_of(member, "id"));
+    else if (member.name() == seen.node + "." + seen.datacenter)
+      return {};  // this server is leaving, and would otherwise join itself
   }
   std::vector<std::string> missing;
   for (const auto& member : seen.lan.members()) {

@@ -86,7 +86,9 @@ void serf_core::state::broadcast_join(time_point now) {
 }
 
 void serf_core::on_join_succeeded(time_point now) {
-  state_->broadcast_join(now);
+  // A join intent would cancel the leave intent, and the pool would record a failure.
+  if (state_->leaving == leave_phase::staying)
+    state_->broadcast_join(now);
 }
 
 void serf_core::force_leave(std::string_view name, bool prune, time_point now) {
@@ -137,6 +139,13 @@ void serf_core::state::advance_leave(time_point now) {
     leaving = leave_phase::leaving_swim;
     leave_due = now + settings.broadcast_timeout;
     output.leave_swim = true;
+    // A newer intent travels with SWIM's dead message. Soon after a rejoin, a member may have
+    // discarded the first as stale, or applied it to the previous run.
+    if (has_other_alive_members()) {
+      const wire::leave_intent intent{clock.take().value, self.name, false};
+      members.take(intent, now);
+      broadcast(intent_queue, wire::encode(intent));
+    }
   } else if (leaving == leave_phase::leaving_swim) {
     leaving = leave_phase::propagating;  // told or not: the others will notice
     const bool is_heard = has_other_alive_members();

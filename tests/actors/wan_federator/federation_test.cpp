@@ -111,5 +111,15 @@ TEST_F(seen_pools_test, find_the_own_servers_that_are_not_in_the_pool_of_all) {
   EXPECT_EQ(missing_in_wan(seen_), std::vector<std::string>{"10.0.0.3:8302"});
 }
 
+TEST_F(seen_pools_test, give_a_leaving_server_nobody_to_join) {
+  for (const auto* name : {"a", "b"})
+    (*add(seen_.lan, name, "dc1").mutable_tags())["wan_join_port"] = "8302";
+  auto& own = add(seen_.wan, "a.dc1", "dc1");
+  for (const auto status : {Member::LEAVING, Member::LEFT}) {
+    own.set_status(status);
+    EXPECT_TRUE(missing_in_wan(seen_).empty());
+  }
+}
+
 }  // namespace
 }  // namespace troupe::actors::wan

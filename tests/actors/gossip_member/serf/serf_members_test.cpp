@@ -252,6 +252,35 @@ TEST(serf_leave, one_that_leaves_does_not_answer_a_leave_of_itself) {
   EXPECT_EQ(core.status("m1"), member_status::leaving);
 }
 
+TEST(serf_leave, is_not_followed_by_a_join_intent) {
+  one_core core;
+  core.join(2, 2);
+  ASSERT_TRUE(core->leave(core.now()));
+  core->on_join_succeeded(core.now());
+  EXPECT_EQ(core.status("m1"), member_status::leaving);
+  EXPECT_THAT(core.told(), ElementsAre(wire::encode(wire::leave_intent{1, "m1"})));
+}
+
+TEST(serf_leave, reaches_a_member_that_learns_of_the_rejoin_after_the_first_intent) {
+  one_core leaver;
+  leaver.join(2, 2);
+  one_core other{{}, nullptr, {}, 2};
+  other.join(1, 1);
+  other->on_member_gone("m1", other.now());
+  const auto gossip = [&] {
+    for (const auto& message : leaver.told())
+      other->on_user_message(message, other.now());
+  };
+  ASSERT_TRUE(leaver->leave(leaver.now()));
+  gossip();
+  other.join(1, 1);
+  leaver.pass(5s);
+  ASSERT_TRUE(leaver.out().leave_swim);
+  gossip();
+  other->on_member_gone("m1", other.now());
+  EXPECT_EQ(other.status("m1"), member_status::left);
+}
+
 TEST(serf_leave, is_heard_after_a_push_pull_that_came_before_it) {
   one_core leaver;
   leaver.join(2, 2);

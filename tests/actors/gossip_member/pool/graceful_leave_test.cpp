@@ -1,0 +1,81 @@
+#include <algorithm>
+#include <string>
+
+#include <gtest/gtest.h>
+
+#include "pool_world.hpp"
+
+namespace troupe::tests::leave_cases {
+namespace {
+
+using gossip::serf::member_event_kind;
+using gossip::serf::member_status;
+
+// Three members that stay, and `member`, which is named "d".
+struct four_members {
+  explicit four_members(std::uint64_t seed) : world(seed) {
+    for (auto* each : {&world.start("b"), &world.start("c"), member})
+      EXPECT_TRUE(world.join(*each, first));
+    world.run_for(70s);
+  }
+
+  void begin_leave(pool_world::node& leaver) {
+    EXPECT_TRUE(leaver.pool->serf().leave(world.now()));
+    world.carry_out(leaver);
+  }
+
+  void finish_leave() {
+    EXPECT_TRUE(world.run_until([&] { return member->has_left; }, 30s));
+    world.kill(*member);
+  }
+
+  void restart() {
+    const auto where = member->where;
+    member = &world.start("d", {}, [&](gossip::pool_settings& of) { of.advertise = where; });
+    member->where = where;
+    EXPECT_TRUE(world.join(*member, first));
+  }
+
+  bool saw_failure() const {
+    return std::ranges::any_of(world.nodes(), [](const auto& node) {
+      return std::ranges::any_of(node->member_events, [](const auto& event) {
+        return event.kind == member_event_kind::failed;
+      });
+    });
+  }
+
+  pool_world world;
+  pool_world::node& first = world.start("a");
+  pool_world::node* member = &world.start("d");
+};
+
+TEST(graceful_leave, survives_a_join_that_completes_meanwhile) {
+  for (auto delay = 0ms; delay < 1s; delay += 50ms) {
+    four_members pool(1);
+    pool.begin_leave(*pool.member);
+    pool.world.run_for(delay);
+    ASSERT_TRUE(pool.world.join(*pool.member, pool.first));
+    pool.finish_leave();
+    EXPECT_FALSE(pool.saw_failure()) << delay.count();
+    EXPECT_TRUE(pool.world.all_see("d", member_status::left)) << delay.count();
+  }
+}
+
+TEST(graceful_leave, is_no_failure_after_a_rejoin) {
+  // With these seeds, a single leave intent is not enough.
+  for (const int seed : {135, 318, 466, 516, 954, 1193}) {
+    four_members pool(seed);
+    pool.begin_leave(*pool.member);
+    pool.finish_leave();
+    pool.world.run_for(seed % 7 * 20s);
+    pool.restart();
+    pool.world.run_for(seed % 5 * 1s);
+    pool.begin_leave(*pool.member);
+    pool.finish_leave();
+    EXPECT_FALSE(pool.saw_failure()) << "seed " << seed;
+    EXPECT_TRUE(pool.world.all_see("d", member_status::left)) << "seed " << seed;
+  }
+}
+
+}  // namespace
+}  // namespace troupe::tests::leave_cases
