@@ -60,7 +60,10 @@ void gossip_pool::note_name_holder(const std::vector<swim::remote_record>& recor
   if (own == records.end())
     return;
   name_holder_.reset();
-  if (!is_elsewhere(*own))
+  auto holder = *own;
+  if (holder.state == swim::member_state::suspect)  // it keeps its name, and may still refute
+    holder.state = swim::member_state::alive;
+  if (!is_elsewhere(holder))
     return;
   // If only the advertised address has changed, this ping comes back.
   pool_output::datagram ping;

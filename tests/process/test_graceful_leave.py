@@ -15,6 +15,11 @@ def failures(server, network):
     return float(re.search(rf'^consul_serf_member_failed{{.*network="{network}".*}} (\S+)$', text, re.M)[1])
 
 
+def member_time(agent):
+    """Every join or leave intent advances it."""
+    return agent.get("/v1/agent/self").json()["Stats"]["serf_lan"]["member_time"]
+
+
 def wan_status(server, name):
     return {each["Name"]: each["Status"] for each in server.get("/v1/agent/members?wan=1").json()}.get(name)
 
@@ -30,3 +35,18 @@ def test_a_server_leaves_the_wan_pool_without_failing_first(agents):
         assert leaver.process.wait(30) == 0
         assert failures(observer, "wan") == 0
         assert wan_status(observer, "dc2-s1.dc2") == LEFT
+
+
+def test_a_duplicate_does_not_leave_under_the_name_of_the_original(agents):
+    server = agents(config=METRICS)
+    address = f"127.0.0.1:{server.ports['serf_lan']}"
+    original = agents("-node=web", "-bind=127.0.0.2", f"-retry-join={address}", server=False)
+    wait_for(lambda: server.get("/v1/health/node/web").json(), what="the original")
+    session = original.put("/v1/session/create").json()["ID"]
+    duplicate = agents("-node=web", "-bind=127.0.0.3", server=False, wait=False, config={"leave_on_terminate": True})
+    wait_for(lambda: duplicate.put(f"/v1/agent/join/{address}").status == 200, what="the join")
+    wait_for(lambda: member_time(server) == member_time(duplicate), what="the join intent")
+    before = member_time(server)
+    assert duplicate.stop() == 0
+    assert member_time(server) == before and failures(server, "lan") == 0
+    assert original.put(f"/v1/session/renew/{session}").status == 200

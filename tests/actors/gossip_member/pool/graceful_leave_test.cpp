@@ -77,5 +77,17 @@ TEST(graceful_leave, is_no_failure_after_a_rejoin) {
   }
 }
 
+TEST(graceful_leave, is_withheld_by_a_duplicate_of_a_suspected_member) {
+  four_members pool(1);
+  pool.world.kill(*pool.member);  // or it would refute at once
+  std::string datagram;
+  gossip::wire::encode(gossip::wire::suspect{1, "d", "b"}, datagram);
+  pool.first.pool->on_datagram(datagram, pool.first.where, pool.world.now());
+  pool.world.carry_out(pool.first);
+  auto& duplicate = pool.world.start("d");
+  ASSERT_TRUE(pool.world.join(duplicate, pool.first));
+  EXPECT_TRUE(duplicate.pool->is_name_taken());
+}
+
 }  // namespace
 }  // namespace troupe::tests::leave_cases
