@@ -199,7 +199,8 @@ result<std::uint32_t> gossip_pool::take_push_pull(std::string_view body, push_pu
       return failure{errc::forbidden, std::move(*why)};
     }
   }
-  if (!kind.is_inbound)
+  // A lone member that a pool joins is the newcomer too.
+  if (!kind.is_inbound || (swim_.counts().known() == 1 && records.size() > 1))
     note_name_holder(records);
   auto learned = swim_.merge(records, now);
   if (!learned)

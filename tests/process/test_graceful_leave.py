@@ -2,6 +2,8 @@
 
 import re
 
+import pytest
+
 from support.agent import wait_for
 from support.sites import site, wan_address
 
@@ -17,7 +19,7 @@ def failures(server, network):
 
 def member_time(agent):
     """Every join or leave intent advances it."""
-    return agent.get("/v1/agent/self").json()["Stats"]["serf_lan"]["member_time"]
+    return int(agent.get("/v1/agent/self").json()["Stats"]["serf_lan"]["member_time"])
 
 
 def wan_status(server, name):
@@ -37,15 +39,17 @@ def test_a_server_leaves_the_wan_pool_without_failing_first(agents):
         assert wan_status(observer, "dc2-s1.dc2") == LEFT
 
 
-def test_a_duplicate_does_not_leave_under_the_name_of_the_original(agents):
+@pytest.mark.parametrize("is_inbound", [False, True], ids=["joins", "is_joined"])
+def test_a_duplicate_does_not_leave_under_the_name_of_the_original(agents, is_inbound):
     server = agents(config=METRICS)
     address = f"127.0.0.1:{server.ports['serf_lan']}"
     original = agents("-node=web", "-bind=127.0.0.2", f"-retry-join={address}", server=False)
     wait_for(lambda: server.get("/v1/health/node/web").json(), what="the original")
     session = original.put("/v1/session/create").json()["ID"]
     duplicate = agents("-node=web", "-bind=127.0.0.3", server=False, wait=False, config={"leave_on_terminate": True})
-    wait_for(lambda: duplicate.put(f"/v1/agent/join/{address}").status == 200, what="the join")
-    wait_for(lambda: member_time(server) == member_time(duplicate), what="the join intent")
+    joiner, target = (server, f"127.0.0.3:{duplicate.ports['serf_lan']}") if is_inbound else (duplicate, address)
+    wait_for(lambda: joiner.put(f"/v1/agent/join/{target}").status == 200, what="the join")
+    wait_for(lambda: member_time(server) >= member_time(duplicate), what="the join intent")
     before = member_time(server)
     assert duplicate.stop() == 0
     assert member_time(server) == before and failures(server, "lan") == 0

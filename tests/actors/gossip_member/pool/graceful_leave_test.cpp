@@ -89,5 +89,14 @@ TEST(graceful_leave, is_withheld_by_a_duplicate_of_a_suspected_member) {
   EXPECT_TRUE(duplicate.pool->is_name_taken());
 }
 
+TEST(graceful_leave, is_withheld_by_a_duplicate_that_the_pool_joined) {
+  four_members pool(1);
+  auto& duplicate = pool.world.start("d");
+  ASSERT_TRUE(pool.world.join(pool.first, duplicate));
+  EXPECT_TRUE(duplicate.pool->is_name_taken());
+  ASSERT_TRUE(pool.world.join(duplicate, *pool.member));
+  EXPECT_FALSE(pool.member->pool->is_name_taken());
+}
+
 }  // namespace
 }  // namespace troupe::tests::leave_cases
