@@ -142,6 +142,22 @@ bool chain_targets::has_routing(const std::string& service) const {
   });
 }
 
+void chain_targets::add_subsets(const service_address& upstream, const m::DiscoveryChain& chain) {
+  const auto is_local = [this](const m::ChainTarget& each) {
+    return each.peer().empty() && each.datacenter() == datacenter_ && !each.external();
+  };
+  m::ProxyUpstream routed;
+  m::add_default_splits(chain, routed);
+  for (const auto& split : routed.splits()) {
+    failover_list list;
+    for (const auto& id : split.targets())
+      list.push_back(chain.targets().at(id));
+    if (split.weight() > 0 && !list.empty() && !list.front().service_subset().empty() &&
+        std::ranges::all_of(list, is_local))
+      subsets_[upstream].push_back(std::move(list));
+  }
+}
+
 const std::set<service_address>& chain_targets::of(const service_address& upstream) {
   auto& targets = known_[upstream];
   if (!targets.empty())
@@ -155,6 +171,7 @@ const std::set<service_address>& chain_targets::of(const service_address& upstre
           return txn_.get<config_entry_table>(config_entry_table::key(kind, name));
         });
     if (chain && txn_.spend(chain->nodes().size())) {
+      add_subsets(upstream, *chain);
       for (const auto& [id, target] : chain->targets()) {
         const bool is_here = !target.peer().empty() || target.datacenter() == datacenter_;
         targets.insert({target.service(), is_here ? "" : target.datacenter(),

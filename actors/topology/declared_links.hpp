@@ -6,9 +6,11 @@
 #include <set>
 #include <string>
 #include <string_view>
+#include <vector>
 
 #include "actors/blocking_query/acl_view.hpp"
 #include "actors/topology/service_address.hpp"
+#include "messages/mesh/default_splits.hpp"
 #include "storage/lmdb/transaction.hpp"
 
 namespace troupe::actors::topology {
@@ -45,11 +47,20 @@ class chain_targets {
   bool has_routing(const std::string& service) const;
   // With failover targets. Valid as long as this object.
   const std::set<service_address>& of(const service_address& upstream);
+  // After of(): for each split of the default route that stays in this datacenter and begins with a
+  // subset, that target and its failover targets.
+  using failover_list = std::vector<messages::ChainTarget>;
+  const std::vector<failover_list>& default_subsets(const service_address& upstream) {
+    return subsets_[upstream];
+  }
 
  private:
+  void add_subsets(const service_address& upstream, const messages::DiscoveryChain& chain);
+
   const storage::read_transaction& txn_;
   std::string datacenter_;
   std::map<service_address, std::set<service_address>> known_;
+  std::map<service_address, std::vector<failover_list>> subsets_;
 };
 
 }  // namespace troupe::actors::topology

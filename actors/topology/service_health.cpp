@@ -2,8 +2,11 @@
 
 #include <algorithm>
 
+#include "actors/proxy_config/upstream_builder.hpp"
 #include "actors/topology/declared_links.hpp"
 #include "messages/config_entry/kinds/service_defaults.pb.h"
+#include "messages/filter/expression.hpp"
+#include "storage/catalog/read_catalog.hpp"
 #include "storage/catalog/tables.hpp"
 #include "storage/config_entry/gateway_links.hpp"
 #include "storage/config_entry/read_service_config.hpp"
@@ -107,6 +110,26 @@ std::string_view service_health::why_no_endpoints(const std::string& service,
       return {};
   }
   return found.best_endpoint || !gateways.empty() ? "no_healthy_proxy" : "no_proxy";
+}
+
+bool service_health::lacks_endpoints(const m::ChainTarget& target) {
+  const auto [known, is_new] = lacks_endpoints_.try_emplace(target.id());
+  if (!is_new || !view_.may_read(resource::service, target.service()))
+    return known->second;
+  const auto filter =
+      m::filter::expression::compile(target.subset().filter(), *m::CheckServiceNode::descriptor());
+  m::ServiceSelection selection;
+  selection.set_service(target.service());
+  selection.set_by(m::ServiceSelection::CONNECT);
+  m::ServiceHealth found;
+  storage::read_service_health(txn_, selection, found);
+  if (!filter || !txn_.spend(filter->cost() * static_cast<std::size_t>(found.instances_size())))
+    return false;
+  return known->second = std::ranges::none_of(found.instances(), [&](const auto& row) {
+           return !view_.shows(row) ||
+                  (filter->matches(row) &&
+                   proxy_config::endpoint_of(row, false, target.subset().only_passing()).healthy());
+         });
 }
 
 std::string_view service_health::fill(m::TopologyService& service) {

@@ -9,6 +9,7 @@
 #include <unordered_map>
 
 #include "actors/blocking_query/acl_view.hpp"
+#include "messages/mesh/proxy_config.pb.h"
 #include "messages/mesh/topology.pb.h"
 #include "storage/lmdb/transaction.hpp"
 
@@ -21,6 +22,9 @@ class service_health {
   // Sets Health, Instances and Failing, by the name, datacenter and peer.
   // Returns NoEndpoints for the edges that lead to it.
   std::string_view fill(messages::TopologyService& service);
+
+  // Whether a proxy would find no healthy endpoint. False if ACLs hide an instance.
+  bool lacks_endpoints(const messages::ChainTarget& target);
 
  private:
   enum class severity : std::uint8_t { passing, warning, critical };
@@ -43,6 +47,7 @@ class service_health {
   // By the key of an instance; a node's own checks have an empty ID. Without those that pass.
   std::unordered_map<std::string, severity> unhealthy_;
   std::unordered_map<std::string, bool> may_gateway_serve_;  // terminating gateways, by name
+  std::unordered_map<std::string, bool> lacks_endpoints_;    // by target
 };
 
 }  // namespace troupe::actors::topology

@@ -116,6 +116,10 @@ class graph_builder {
           std::ranges::for_each(targets.of(upstream), [&, &from = member](const auto& target) {
             add_upstream(from, upstream, target);
           });
+        for (const auto& list : targets.default_subsets(upstream)) {
+          if (member.gateway_kind != "terminating-gateway")
+            check_subset(member, list);
+        }
       }
     }
   }
@@ -130,6 +134,15 @@ class graph_builder {
     else if (!added->declared())
       added->set_via(upstream.name);
     added->set_declared(true);
+  }
+
+  // As the problem list's `upstream`, but also for a proxy that does not run.
+  void check_subset(const mesh_member& from, const chain_targets::failover_list& targets) {
+    if (!std::ranges::all_of(targets,
+                             [this](const auto& each) { return health_.lacks_endpoints(each); }))
+      return;
+    if (auto* found = edge({from.name}, {targets.front().service()}))
+      found->set_no_endpoints("empty_subset");
   }
 
   void add_linked(const mesh_member& gateway, const service_address& service) {
@@ -174,15 +187,17 @@ class graph_builder {
   }
 
   void add_health() {
-    service_health health(txn_, view_);
     std::vector<std::string_view> no_endpoints;
     for (auto& service : *out_.mutable_services())
-      no_endpoints.push_back(service.name() != any_service && txn_.spend(1) ? health.fill(service)
+      no_endpoints.push_back(service.name() != any_service && txn_.spend(1) ? health_.fill(service)
                                                                             : "");
     // A terminating gateway dials the instances themselves.
     for (auto& edge : *out_.mutable_edges()) {
-      if (edge.declared() && edge.decision() != "none")
-        edge.set_no_endpoints(std::string(no_endpoints[static_cast<std::size_t>(edge.to())]));
+      const auto cause = no_endpoints[static_cast<std::size_t>(edge.to())];
+      const auto& health = out_.services(edge.to()).health();
+      if (edge.declared() && edge.decision() != "none" &&
+          (!cause.empty() || health == "down" || health == "missing"))
+        edge.set_no_endpoints(std::string(cause));
     }
   }
 
@@ -216,6 +231,7 @@ class graph_builder {
   const std::string& datacenter_;
   reads::acl_view& view_;
   intention_index intentions_;
+  service_health health_{txn_, view_};
   m::Topology& out_;
   std::map<service_address, int> positions_;  // with folded names
   std::map<std::pair<int, int>, m::TopologyEdge*> edges_;

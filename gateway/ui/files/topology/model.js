@@ -52,7 +52,7 @@ const HEALTH_SEVERITY = {down: 5, critical: 3, warning: 1};
 const MISSING_SEVERITY = 4,
   BLOCKED_SEVERITY = 2;
 
-const FAILING_SHARE_MIN = 0.05;
+const FAILING_SHARE_MIN = 0.05; // as in actors/problems/cluster_rules.cpp
 
 /** @param {Rates} rates */
 export const attempts_of = rates => rates.Requests ?? rates.Connections ?? 0;

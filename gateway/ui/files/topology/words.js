@@ -46,7 +46,7 @@ function recorded_health({api, severity}) {
     case "warning":
       return {tone: "warning", text: "warning"};
     case "critical":
-      return {tone: "critical", text: `${failing} of ${all} failing`};
+      return {tone: 2 * failing > all ? "critical" : "warning", text: `${failing} of ${all} failing`};
     case "down":
       return {tone: "critical", text: all === 1 ? "down" : `all ${all} down`};
     case "missing":
@@ -76,6 +76,7 @@ export const decision_of = edge => DECISIONS[edge.api.Decision];
 const FAULTS = {
   no_proxy: "the destination has no sidecar or terminating gateway",
   no_healthy_proxy: "no sidecar or terminating gateway of the destination is healthy",
+  empty_subset: "no healthy instance is in the subset that its default route leads to",
   not_imported: "the peer does not export it, or there is no peering",
   no_mesh_gateway: "the peer has no mesh gateway, or the service is not in its mesh",
   down: "the destination has no healthy instance",
