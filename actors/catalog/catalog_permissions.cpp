@@ -99,6 +99,21 @@ result<void> catalog_permissions::permit(const messages::TxnOp& op) {
   return claim_node_id(node.node(), node.id());
 }
 
+bool catalog_permissions::only_fails_instances(const messages::RegisterRequest& request) {
+  const auto& node = request.node();
+  const auto is_failure = [&](const messages::HealthCheck& check) {
+    // Moving a check would revive its instance, and the servers would run a definition.
+    const auto stored = state_.get<check_table>(check_table::key(node, check.check_id()));
+    return check.status() == "critical" && !needs_node_write(check) &&
+           check.definition().ByteSizeLong() == 0 &&
+           (!stored || stored->service_id() == check.service_id());
+  };
+  const auto& stored = stored_node(node);
+  return stored && request.skip_node_update() && !request.has_service() &&
+         !request.checks().empty() && who_.may.may(resource::node, stored->node(), access::write) &&
+         std::ranges::all_of(request.checks(), is_failure);
+}
+
 bool catalog_permissions::removes_nothing(const messages::DeregisterRequest& request) const {
   if (!request.service_id().empty())
     return !state_.contains<service_table>(

@@ -26,6 +26,9 @@ class catalog_permissions {
   // An operation that writes a node, service or check.
   messages::result<void> permit(const messages::TxnOp& op);
 
+  // Whether the caller has node:write, and it does nothing but make instances of that node
+  // critical.
+  bool only_fails_instances(const messages::RegisterRequest& request);
   // Whether it names a service or check that the catalog does not have.
   bool removes_nothing(const messages::DeregisterRequest& request) const;
 

@@ -24,10 +24,15 @@ m::result<void> command_rule<m::RegisterRequest>::validate(m::RegisterRequest& c
 }
 
 m::result<void> command_rule<m::RegisterRequest>::permit(const m::RegisterRequest& command,
-                                                         const m::RequestContext& /*context*/,
+                                                         const m::RequestContext& context,
                                                          const asking& who) {
-  return with_state(who, [&](const storage::read_transaction& txn) {
-    return router::catalog_permissions(who.by, txn).permit(command);
+  return with_state(who, [&](const storage::read_transaction& txn) -> m::result<void> {
+    router::catalog_permissions catalog(who.by, txn);
+    // An instance may outlive its token. Its node could remove it anyway.
+    if (context.other_node().name() == command.node() && !context.token_only() &&
+        catalog.only_fails_instances(command))
+      return {};
+    return catalog.permit(command);
   });
 }
 
