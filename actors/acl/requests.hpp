@@ -21,6 +21,7 @@ struct rule<m::AclTokenGet> : answered<m::AclTokens, answerer::state_reader> {
   static bool is_public(const m::AclTokenGet& request) { return request.accessor_id().empty(); }
   static bool varies_by_caller(const m::AclTokenGet& /*request*/) { return true; }
   static bool route(m::AclTokenGet& request, router::router_state& router);
+  static agent_scope scope(const m::AclTokenGet& request, const m::OtherNode& agent);
 };
 
 template <>

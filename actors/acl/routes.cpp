@@ -11,6 +11,7 @@
 #include "actors/rpc/request_types.hpp"
 #include "actors/rpc/stored_rows.hpp"
 #include "actors/runtime/errors.hpp"
+#include "messages/acl/built_in.hpp"
 #include "storage/acl/node_trust.hpp"
 
 namespace troupe::actors {
@@ -52,15 +53,23 @@ m::result<bool> lists_tokens_locally(const router::router_needs& given, const st
 }  // namespace
 
 m::result<void> rule<m::AclTokenGet>::permit(const m::AclTokenGet& request, const asking& who) {
-  if (is_public(request))
+  if (is_public(request) ||
+      (request.accessor_id() == m::acl::shared_dns_accessor && !who.by.reads_node.empty()))
     return {};
   return authorize(who.by, resource::acl, {}, access::read);
+}
+
+agent_scope rule<m::AclTokenGet>::scope(const m::AclTokenGet& request,
+                                        const m::OtherNode& /*agent*/) {
+  return request.accessor_id() == m::acl::shared_dns_accessor ? agent_scope::own_node
+                                                              : agent_scope::tokenless;
 }
 
 bool rule<m::AclTokenGet>::route(m::AclTokenGet& request, router::router_state& router) {
   const auto& given = router.needs();
   const auto& secret = request.context().token();
-  if (!given.resolution.tokens || request.context().this_node())
+  if (!given.resolution.tokens || request.context().this_node() ||
+      (request.context().has_other_node() && request.accessor_id() == m::acl::shared_dns_accessor))
     return false;
   const auto is_local = is_local_secret(*given.access, secret);
   if (is_local && *is_local)

@@ -40,10 +40,15 @@ std::string_view name_of(agent_token which) {
 
 std::string agent_tokens::get(agent_token which) const {
   const auto slot = static_cast<std::size_t>(which);
-  if (!is_set_[slot])
+  if (!is_set_[slot] && which != agent_token::dns)
     return {};
   const std::lock_guard lock(guard_);
-  return secrets_[slot];
+  return which == agent_token::dns && secrets_[slot].empty() ? shared_dns_ : secrets_[slot];
+}
+
+void agent_tokens::set_shared_dns(std::string secret) {
+  const std::lock_guard lock(guard_);
+  shared_dns_ = std::move(secret);
 }
 
 messages::result<void> agent_tokens::set(agent_token which, std::string secret) {

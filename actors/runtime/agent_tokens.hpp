@@ -45,6 +45,8 @@ class agent_tokens : public change_listeners {
   // call. Returns the ones that a persisted token overrides. They apply even if `keep` fails.
   messages::result<std::vector<agent_token>> configure(const all_secrets& configured);
 
+  // Stands in for an unset DNS token. Empty: there is none.
+  void set_shared_dns(std::string secret);
   // Called with all tokens that were set by the API before a change counts.
   void keep_by(std::function<messages::result<void>(const all_secrets&)> keep) {
     keep_ = std::move(keep);
@@ -56,6 +58,7 @@ class agent_tokens : public change_listeners {
   std::mutex change_guard_;   // held while a change waits for the disk
   mutable std::mutex guard_;  // of secrets_
   all_secrets secrets_;
+  std::string shared_dns_;
   all_secrets configured_;
   all_secrets from_api_;
   // Every request reads tokens that are usually unset; this spares it the lock.

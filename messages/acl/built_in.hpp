@@ -15,6 +15,8 @@ inline constexpr std::string_view management_policy_id = "00000000-0000-0000-000
 inline constexpr std::string_view reading_policy_id = "00000000-0000-0000-0000-000000000002";
 inline constexpr std::string_view anonymous_accessor = "00000000-0000-0000-0000-000000000002";
 inline constexpr std::string_view anonymous_secret = "anonymous";
+// Of the token of `troupe secure dns`, whose secret every enrolled agent may read.
+inline constexpr std::string_view shared_dns_accessor = "00000000-0000-4000-8000-000000000053";
 
 inline bool is_built_in_policy(std::string_view id) {
   return id == management_policy_id || id == reading_policy_id;
