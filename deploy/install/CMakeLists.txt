@@ -7,6 +7,7 @@ install(FILES completion/troupe.zsh DESTINATION ${CMAKE_INSTALL_DATADIR}/zsh/sit
 install(FILES completion/troupe.fish DESTINATION ${CMAKE_INSTALL_DATADIR}/fish/vendor_completions.d)
 install(FILES sysusers.conf DESTINATION lib/sysusers.d RENAME troupe.conf)
 install(FILES copyright DESTINATION ${CMAKE_INSTALL_DATADIR}/doc/troupe)
+install(DIRECTORY ../docs/ DESTINATION ${CMAKE_INSTALL_DATADIR}/doc/troupe/manual)
 
 # The rest depends on the prefix, which --prefix may still change.
 set(at_install [[

@@ -35,6 +35,7 @@ std::string_view type_of(std::string_view name) {
       {".ico", "image/x-icon"},
       {".woff2", "font/woff2"},
       {".wasm", "application/wasm"},
+      {".md", "text/plain; charset=utf-8"},
       {".txt", "text/plain; charset=utf-8"}};
   for (const auto& [ending, type] : types)
     if (name.ends_with(ending))
@@ -110,11 +111,16 @@ api_response embedded_file(std::string_view name, std::string_view target,
   // During an upgrade, a page of one version can request the files of another.
   if (name.starts_with('_') && name.find('/') == versioned_folder().size() - 1)
     name.remove_prefix(versioned_folder().size());
-  const auto file = name == "index.html" ? std::nullopt : ui::find_file(name);
+  constexpr std::string_view manual = "manual/";
+  const auto file = name == "index.html"       ? std::nullopt
+                    : name.starts_with(manual) ? ui::find_manual_page(name.substr(manual.size()))
+                                               : ui::find_file(name);
   auto response = file ? page_response(type_of(name), std::string(*file))
                        : page_response(type_of(".html"), embedded_index(target, options));
   response.header("Content-Security-Policy", policy);
-  response.header("Cache-Control", file && is_current ? "max-age=31536000, immutable" : "no-cache");
+  response.header("Cache-Control", file && is_current && !name.starts_with(manual)
+                                       ? "max-age=31536000, immutable"
+                                       : "no-cache");
   return response;
 }
 

@@ -12,6 +12,13 @@ add_custom_command(
   COMMAND ${CMAKE_COMMAND} -DDIRECTORY=${reference_folder} -DSUFFIX=.json -DFUNCTION=find_reference
           -DOUT=${reference} -P ${CMAKE_CURRENT_SOURCE_DIR}/embed.cmake
   DEPENDS ${reference_folder}/openapi.json embed.cmake)
+set(manual ${CMAKE_CURRENT_BINARY_DIR}/manual.cpp)
+file(GLOB_RECURSE manual_pages CONFIGURE_DEPENDS ${CMAKE_SOURCE_DIR}/deploy/docs/*.md)
+add_custom_command(
+  OUTPUT ${manual}
+  COMMAND ${CMAKE_COMMAND} -DDIRECTORY=${CMAKE_SOURCE_DIR}/deploy/docs -DSUFFIX=.md -DFUNCTION=find_manual_page
+          -DOUT=${manual} -P ${CMAKE_CURRENT_SOURCE_DIR}/embed.cmake
+  DEPENDS ${manual_pages} embed.cmake)
 set(descriptors ${CMAKE_CURRENT_BINARY_DIR}/envoy_descriptors.cpp)
 add_custom_command(
   OUTPUT ${descriptors}
@@ -19,7 +26,7 @@ add_custom_command(
           -DFUNCTION=find_descriptor_file -DHEADER=gateway/xds/resources/embedded_descriptors.hpp
           -DNAMESPACE=troupe::gateway::xds -DOUT=${descriptors} -P ${CMAKE_CURRENT_SOURCE_DIR}/embed.cmake
   DEPENDS ${CMAKE_SOURCE_DIR}/messages/envoy/descriptors.pb.gz embed.cmake)
-add_library(troupe_ui STATIC ${page} ${reference} ${descriptors})
+add_library(troupe_ui STATIC ${page} ${reference} ${manual} ${descriptors})
 # Link-time optimization does not see symbols that assembler statements define.
 target_compile_options(troupe_ui PRIVATE -fno-lto)
 target_link_libraries(troupe_ui PRIVATE troupe_warnings)

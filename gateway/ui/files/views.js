@@ -17,6 +17,7 @@ const editor_styles = ["editor/editor.css"];
 export const views = {
   now: {name: "Now", letter: "n", load: () => import("./catalog/now.js")},
   search: {of: "now", load: () => import("./catalog/search.js")},
+  manual: {of: "now", load: () => import("./shell/manual.js")},
   services: {name: "Services", letter: "s", load: () => import("./catalog/services.js")},
   service: {of: "services", load: () => import("./catalog/service.js")},
   topology: {name: "Topology", letter: "t", styles: ["graph/graph.css"], load: () => import("./topology/view.js")},

@@ -1,0 +1,75 @@
+#include "gateway/cli/commands/manual_command.hpp"
+
+#include <sstream>
+
+#include "gateway/ui/page.hpp"
+#include "messages/go_compat/go_quote.hpp"
+#include "messages/text/ascii.hpp"
+
+namespace troupe::gateway::cli {
+
+namespace {
+
+std::string anchor_of(std::string_view heading) {
+  std::string anchor;
+  for (const char c : messages::folded(heading)) {
+    if (messages::is_alphanumeric(c) || c == '-' || c == '_' || c == ' ')
+      anchor += c == ' ' ? '-' : c;
+  }
+  return anchor;
+}
+
+// With its subsections. Empty: there is none.
+std::string manual_section(std::string_view page, std::string_view anchor) {
+  std::istringstream lines{std::string(page)};
+  std::string section;
+  std::size_t level = 0;
+  bool is_code = false;
+  for (std::string line; std::getline(lines, line);) {
+    is_code = is_code != line.starts_with("```");
+    if (const auto depth = line.find_first_not_of('#');
+        !is_code && depth > 0 && depth < line.size()) {
+      if (depth <= level)
+        break;
+      if (level == 0 && anchor_of(line.substr(depth + 1)) == anchor)
+        level = depth;
+    }
+    if (level > 0)
+      section += line + "\n";
+  }
+  return section;
+}
+
+int print_manual(const command& self, const std::vector<std::string>& args, const terminal& with) {
+  messages::go_flags flags;
+  if (const auto done = read_flags(self, flags, args, with))
+    return *done;
+  if (flags.rest().size() > 1)
+    return wrong_words(self, flags, "manual takes at most one page", with);
+  const std::string wanted = flags.rest().empty() ? "README" : flags.rest().front();
+  const auto name = wanted.substr(0, wanted.find('#'));
+  const auto page = ui::find_manual_page(name.ends_with(".md") ? name : name + ".md").value_or("");
+  const auto text =
+      name == wanted ? std::string(page) : manual_section(page, wanted.substr(name.size() + 1));
+  if (text.empty()) {
+    with.err("The manual has no " + messages::go_quote(wanted) + ". `" + with.program +
+             " manual` lists its pages.\n");
+    return 1;
+  }
+  with.out(text);
+  return 0;
+}
+
+}  // namespace
+
+command manual_command() {
+  return {"manual",
+          "Print a page of the manual",
+          "[PAGE[#SECTION]]",
+          "Prints a page or a section of the built-in manual, as Markdown. Without one, it prints "
+          "the contents.",
+          "$0 manual status\n$0 manual runbook/alerts.md#overload",
+          print_manual};
+}
+
+}  // namespace troupe::gateway::cli
