@@ -168,6 +168,16 @@ std::string agent_uri(const m::EnrollRequest& request, const std::string& cluste
 
 }  // namespace
 
+failure used_up_join_token(const m::EnrollRequest& request) {
+  const std::string command = request.federates() ? "federate"
+                              : request.server()  ? "token -server"
+                                                  : "token";
+  return refused(
+      "the join token has reached its maximum number of uses: create a new one with `troupe "
+      "secure " +
+      command + "`");
+}
+
 result<admission> admit(const m::EnrollRequest& asked, const std::vector<std::string>& authorities,
                         std::optional<std::int64_t> revoked_at_ns) {
   if (asked.node().empty())

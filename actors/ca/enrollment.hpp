@@ -39,4 +39,6 @@ messages::result<messages::LeafCertificate> sign_node_certificate(
     const messages::CaRootSet& root, const messages::EnrollRequest& request,
     const messages::NodeCertificate& identity);
 
+messages::failure used_up_join_token(const messages::EnrollRequest& request);
+
 }  // namespace troupe::actors::reads

@@ -2,6 +2,7 @@
 
 #include <utility>
 
+#include "actors/ca/enrollment.hpp"
 #include "actors/rpc/router/router_actor.hpp"
 #include "actors/rpc/writes.hpp"
 #include "actors/runtime/errors.hpp"
@@ -62,11 +63,7 @@ void enrollment::write_use(m::Enrolled made) {
             if (!outcome.error().empty())
               self->refuse(to_caf({errc::failed, outcome.error()}));
             else if (!outcome.done())
-              self->refuse(to_caf(
-                  {errc::forbidden,
-                   std::string("the join token has reached its maximum number of uses: create "
-                               "a new one with `troupe secure token") +
-                       (self->request_.server() ? " -server`" : "`")}));
+              self->refuse(to_caf(reads::used_up_join_token(self->request_)));
             else
               self->promise_.deliver(std::move(made));
           },

@@ -1,6 +1,7 @@
 #include "actors/ca/enrollment_queries.hpp"
 
 #include <algorithm>
+#include <utility>
 
 #include "actors/ca/enrollment.hpp"
 #include "actors/ca/refusal.hpp"
@@ -18,6 +19,7 @@
 #include "storage/acl/node_trust.hpp"
 #include "storage/acl/read_acl.hpp"
 #include "storage/ca/read_authority.hpp"
+#include "storage/ca/tables.hpp"
 
 namespace troupe::actors::reads {
 
@@ -176,6 +178,16 @@ std::uint64_t query<m::EnrollRequest>::run(const read_transaction& txn,
   }
   if (admitted->to_ask) {
     *out.mutable_to_ask() = *std::move(admitted->to_ask);
+    return index;
+  }
+  // `troupe secure join` checks its token so.
+  if (admitted->use && request.request().empty()) {
+    const auto& id = admitted->use->token_id();
+    const auto uses = txn.get<storage::join_token_table>(id);
+    if (txn.contains<storage::revoked_join_token_table>(id))
+      refuse({m::errc::forbidden, "the join token has been revoked"}, out);
+    else if (uses && std::cmp_greater_equal(uses->by_size(), admitted->use->uses_max()))
+      refuse(used_up_join_token(request), out);
     return index;
   }
   const auto issued = admitted->federation

@@ -169,10 +169,12 @@ class leaf_keeper_state {
 
   void deliver(std::uint64_t id, messages::result<m::LeafCertificate> leaf) {
     if (id == own_question) {
-      own_failures_ = leaf ? 0 : own_failures_ + 1;
-      if (leaf)
+      if (leaf) {
+        own_failures_.on_success();
         return ask_for_own(leaf->modify_index());
-      own_due_ = now() + own_backoff.delay(own_failures_ - 1, jitter_());
+      }
+      own_due_ = now() + own_backoff.delay(own_failures_, "Renewing the TLS certificate",
+                                           leaf.error(), jitter_());
       return;
     }
     auto waiting = promises_.extract(id);
@@ -283,10 +285,10 @@ class leaf_keeper_state {
   leaf_core core_;
   std::map<std::uint64_t, promise> promises_;
   std::uint64_t last_id_ = 0;
-  follower<> roots_;
+  follower<> roots_{{.task = "Watching the CA roots"}};
   time_point own_due_ = time_point::max();
   time_point dates_due_;
-  int own_failures_ = 0;
+  failure_streak own_failures_;
   std::minstd_rand jitter_;
   next_tick<m::LeafTick> tick_;
   access_control::subscription access_changes_;

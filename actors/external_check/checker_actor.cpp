@@ -153,8 +153,7 @@ class checker_state {
       raise_condition({.kind = "external_checker",
                        .subject = {},
                        .title = "The leader refuses this agent as an external checker",
-                       .detail = text_of(why),
-                       .is_critical = false},
+                       .cause = text_of(why)},
                       report_timeout);
     }
     for (auto& [key, check] : checks_) {

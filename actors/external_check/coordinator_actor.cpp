@@ -9,6 +9,7 @@
 
 #include "actors/external_check/coordinator_core.hpp"
 #include "actors/external_check/requests.hpp"
+#include "actors/problems/reaped_instance.hpp"
 #include "actors/rpc/writes.hpp"
 #include "actors/runtime/errors.hpp"
 #include "actors/runtime/next_tick.hpp"
@@ -183,9 +184,15 @@ class coordinator_state {
     if (!outcome.done())
       return retry_later(outcome.error());
     for (const auto& operation : writes.ops()) {
-      if (operation.has_service())
-        log::info("external checks: deregistering critical service {} of node {}",
-                  operation.service().service().id(), operation.service().node());
+      if (!operation.has_service())
+        continue;
+      const auto& instance = operation.service().service();
+      log::info("external checks: deregistering critical service {} of node {}", instance.id(),
+                operation.service().node());
+      auto lost = problems::reaped_instance(instance.service(), instance.id());
+      lost.subject = instance.service();
+      lost.remedy = "external_service";
+      raise_condition(std::move(lost), problems::lost_service_lifetime);
     }
     update_catalog();
   }

@@ -283,6 +283,7 @@ m::Txn coordinator_core::pending_writes(time_point now) const {
       removal.set_verb("delete");
       removal.set_node(row.node());
       removal.mutable_service()->set_id(row.service_id());
+      removal.mutable_service()->set_service(row.service_name());
     }
   }
   writes.MergeFrom(removals);

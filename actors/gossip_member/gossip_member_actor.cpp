@@ -251,6 +251,7 @@ void gossip_member::on_tick() {
   pool_->tick(began);
   metrics_.health_score.set(static_cast<double>(pool_->swim().health_score()));
   metrics_.update(*pool_, began);
+  check_reachability();
   if (const auto& observer = pool_->observer())
     publish_observed(observer->armed_subjects());
   if (now() >= snapshot_due_)
@@ -303,6 +304,8 @@ bool gossip_member::send_datagrams() {
 void gossip_member::dial() {
   for (auto& each : output_.exchanges) {
     metrics_.streams_dialled.add();
+    if (!each.is_push_pull)
+      last_tcp_ping_ = each.to;
     const auto bytes = static_cast<double>(each.request.size());
     parts_->sockets->exchange(each.to, std::move(each.request), each.deadline,
                               [this, number = each.number, is_push_pull = each.is_push_pull, bytes,
@@ -437,13 +440,37 @@ void gossip_member::flush_snapshot() {
     disk_->append_snapshot(std::exchange(snapshot_lines_, {}), metrics_.append_time);
 }
 
+void gossip_member::check_reachability() {
+  const auto found = reachability_.update(pool_->swim().counters(), now());
+  const auto& pool = parts_->settings.network;
+  if (found.needed_tcp)
+    log_once_in_a_while("a probe of " + last_tcp_ping_.text() +
+                        " succeeded over TCP but not over UDP; a firewall may block UDP");
+  if (found.is_udp_blocked)
+    raise_condition({.kind = "gossip",
+                     .subject = pool + " udp",
+                     .title = "Gossip over UDP fails on {node}",
+                     .cause = "Its probes in the " + pool + " pool get no UDP response"},
+                    std::chrono::seconds{15});
+  if (found.is_suspected)
+    raise_condition({.kind = "gossip",
+                     .subject = pool,
+                     .title = "Other members keep failing to reach {node}",
+                     .cause = "It is suspected again and again in the " + pool + " pool",
+                     .remedy = "advertise"},
+                    std::chrono::seconds{35});
+}
+
 void gossip_member::log_warnings() {
   if (const auto& conflict = output_.conflict; conflict && parts_->settings.network == "lan") {
     constexpr std::chrono::seconds beyond_retry_interval{40};
     const auto address = conflict->newcomer.text();
-    raise_condition({"node_conflict", address,
+    raise_condition({"node_conflict",
+                     address,
                      "The agent at " + address + " has the node name or ID of the one at " +
-                         conflict->holder.text()},
+                         conflict->holder.text(),
+                     {},
+                     true},
                     beyond_retry_interval);
   }
   for (const auto& text : output_.warnings)

@@ -21,6 +21,7 @@
 #include "actors/gossip_member/gossip_pool.hpp"
 #include "actors/gossip_member/gossip_sockets.hpp"
 #include "actors/gossip_member/interface.hpp"
+#include "actors/gossip_member/reachability.hpp"
 #include "actors/gossip_member/requests.hpp"
 #include "actors/runtime/io_actor.hpp"
 #include "actors/runtime/latest.hpp"
@@ -108,6 +109,7 @@ class gossip_member : public io_actor<gossip_member_actor> {
   void write_files();
   void flush_snapshot();
   void log_warnings();
+  void check_reachability();
   void log_once_in_a_while(const std::string& text);
   gossip::swim::time_point next_deadline() const;
   void arm();
@@ -121,6 +123,8 @@ class gossip_member : public io_actor<gossip_member_actor> {
   gossip::pool_output output_;
   gossip::pool_identity published_;
   gossip::gossip_metrics metrics_;
+  gossip::reachability reachability_;
+  gossip::endpoint last_tcp_ping_;
   router_actor router_;  // set on an observer
 
   std::map<gossip::exchange_number, joined_handler> joins_;

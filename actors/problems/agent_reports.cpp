@@ -27,7 +27,7 @@ m::Problem silent_agent(const m::Member& member) {
                        .severity = unknown,
                        .title = "The agent on " + node + " does not report to the leader",
                        .node = node,
-                       .caused_by = {id_of("agent", node)}});
+                       .caused_by = {problem_id("agent", node)}});
 }
 
 // So that a limit drops the least important.
@@ -75,7 +75,7 @@ void agent_reports::receive(const m::AgentProblemReport& report, steady_time now
   for (const auto& each : report.problems()) {
     const auto* of = find_kind(each.kind());
     const auto& severity = each.severity();
-    if (of == nullptr || of->shown_to != visibility::agent ||
+    if (of == nullptr || !of->is_of_agent() ||
         (severity != critical && severity != warning && severity != unknown)) {
       found.push_back(overflow(node));  // a newer agent's
       continue;
@@ -85,9 +85,11 @@ void agent_reports::receive(const m::AgentProblemReport& report, steady_time now
                       of->name == "slow_disk" ? node : each.subject()}));
     if (!each.arguments().empty())
       added.add_arguments(each.arguments(0));
+    added.set_remedy(each.remedy());
     added.set_since(std::max<std::int64_t>(each.since(), 0));
     *added.mutable_caused_by() = each.caused_by();
-    added.add_caused_by(id_of("agent", node));
+    if (of->name != "service_lost")
+      added.add_caused_by(problem_id("agent", node));
   }
   heard_[node] = now;
   keep(node, std::move(found));

@@ -6,34 +6,29 @@
 
 #include <fmt/format.h>
 
+#include "messages/extensions/authz_rules.hpp"
 #include "messages/mesh/service_spelling.hpp"
 
 namespace troupe::actors::problems {
 
 namespace {
 
-constexpr double write_mean_ms_max = 250;
-constexpr double write_wait_ms_max = 1000;
+constexpr std::string_view outdated_symptom = "has an outdated configuration";
 constexpr std::chrono::seconds certificate_warning = std::chrono::days{14};
 
-draft stale_proxy(const std::string& id, const std::string& service, const std::string& node,
-                  const std::string& why) {
-  return {
-      .kind = "proxy_stale",
-      .severity = warning,
-      .title = fmt::format("The proxy of {} on {} has an outdated configuration", service, node),
-      .detail = why,
-      .node = node,
-      .service = service,
-      .caused_by = {id_of("no_leader"), id_of("servers_unreachable")},
-      .arguments = {id}};
+bool authorizes_requests(const m::ProxyConfig& config, const m::ProxyUpstream& upstream) {
+  return std::ranges::any_of(config.service().proxy().envoy_extensions(), [&](const auto& written) {
+    const auto extension = m::extensions::read_extension(written);
+    return m::extensions::authz_target(extension.authz).service().name() ==
+           upstream.definition().destination_name();
+  });
 }
 
 // What may explain that a target is empty or outdated.
 std::string source_of(const m::ProxyUpstream& upstream, const m::ProxyTarget& target) {
   const auto& peer =
       target.has_peer() ? target.peer().peer() : upstream.definition().destination_peer();
-  return peer.empty() ? id_of("datacenter", target.datacenter()) : id_of("peering", peer);
+  return peer.empty() ? problem_id("datacenter", target.datacenter()) : problem_id("peering", peer);
 }
 
 // The first target of a split that has no healthy endpoint, also after failover.
@@ -57,160 +52,138 @@ const m::ProxyTarget* dead_target(const m::ProxyUpstream& upstream) {
   return nullptr;
 }
 
-std::optional<draft> dead_upstream(const m::ProxyConfig& config, const m::ProxyUpstream& upstream) {
+std::optional<condition> dead_upstream(const m::ProxyConfig& config,
+                                       const m::ProxyUpstream& upstream) {
   const auto& definition = upstream.definition();
   // A transparent proxy has an upstream for every service that it may call, used or not.
   const bool is_implied = config.service().kind() == "connect-proxy" &&
                           definition.local_bind_port() == 0 &&
                           definition.local_bind_socket_path().empty();
   const auto* target = dead_target(upstream);
-  if (is_implied || upstream.unknown() || (target == nullptr && upstream.problem().empty()))
+  if (upstream.unknown() || (target == nullptr && upstream.problem().empty()) ||
+      (is_implied && !authorizes_requests(config, upstream)))
     return std::nullopt;
-  draft found{"upstream", critical, "has no endpoint for", upstream.problem(),
-              {},         {},       upstream.name()};
+  condition found{"upstream", upstream.name(), "has no endpoint for", upstream.problem(), true};
   if (target == nullptr)
     return found;
   found.caused_by = {source_of(upstream, *target)};
-  if (found.caused_by[0] == id_of("datacenter", config.datacenter()))
+  if (found.caused_by[0] == problem_id("datacenter", config.datacenter()))
     found.caused_by = {outage_of(target->service())};
   if (target->unknown()) {
     found.title = "cannot look up";
-    found.detail =
-        target->problem() + " (a proxy that is older than its agent keeps its endpoints)";
-    found.caused_by.insert(found.caused_by.end(),
-                           {id_of("no_leader"), id_of("servers_unreachable")});
+    found.cause = target->problem() + " (a proxy that is older than its agent keeps its endpoints)";
+    std::ranges::move(server_outages(), std::back_inserter(found.caused_by));
     return found;
   }
   const std::string what = target->mesh_gateway().empty() ? "instance in the mesh" : "mesh gateway";
-  found.detail =
-      target->problem().empty()
-          ? "No " + what +
-                (target->endpoints().empty() ? " is visible to the proxy" : " is healthy")
-          : target->problem();
+  found.cause = target->problem().empty()
+                    ? "No " + what +
+                          (target->endpoints().empty() ? " is visible to the proxy" : " is healthy")
+                    : target->problem();
   return found;
 }
 
 }  // namespace
 
-problem_set load_rules::judge(const metrics_reading& totals, const std::string& node,
-                              steady_time now) {
-  for (const auto& each : totals.counters) {
-    if (each.name.path == "admission.shed" && std::exchange(shed_, each.sums.sum) < each.sums.sum)
-      sheds_until_ = now + hold;
-  }
-  const auto before = std::exchange(writes_, {});
-  for (const auto& each : totals.samples) {
-    if (each.name.path == "raft.leader.dispatchLog" ||
-        each.name.path == "raft.rpc.appendEntries.storeLogs") {
-      writes_.count += each.sums.count;
-      writes_.sum += each.sums.sum;
-    }
-  }
-  const auto writes = static_cast<double>(writes_.count - before.count);
-  const bool is_stalled = std::ranges::any_of(totals.gauges, [](const auto& each) {
-    return each.name.path == "raft.storage.wait" && each.value > write_wait_ms_max;
-  });
-  if (is_stalled || (writes > 0 && writes_.sum - before.sum > writes * write_mean_ms_max))
-    slow_until_ = now + hold;
-
+problem_set condition_problems(std::vector<condition> raised, const std::string& node) {
+  constexpr std::string_view placeholder = "{node}";
   problem_set found;
-  if (now < slow_until_)
-    found.push_back(make_problem({"slow_disk",
-                                  warning,
-                                  "The disk of server " + node + " is slow",
-                                  fmt::format("Writes take more than {} ms", write_mean_ms_max),
-                                  node,
-                                  {},
-                                  node}));
-  if (now < sheds_until_)
+  for (auto& each : raised) {
+    if (const auto at = each.title.find(placeholder); at != std::string::npos)
+      each.title.replace(at, placeholder.size(), node);
     found.push_back(
-        make_problem({"shedding", warning, "The agent on " + node + " sheds requests", {}, node}));
+        make_problem({.kind = each.kind.name,
+                      .severity = each.is_critical ? critical : warning,
+                      .title = std::move(each.title),
+                      .detail = std::move(each.cause),
+                      .node = node,
+                      .service = std::move(each.service),
+                      .subject = each.kind.name == "slow_disk" ? node : each.subject,
+                      .caused_by = std::move(each.caused_by),
+                      .arguments = {each.argument.empty() ? each.subject : each.argument},
+                      .remedy = each.remedy}));
+  }
   return found;
 }
 
-problem_set condition_problems(const std::vector<condition>& raised, const std::string& node) {
-  problem_set found;
-  for (const auto& each : raised)
-    found.push_back(make_problem({.kind = each.kind,
-                                  .severity = each.is_critical ? critical : warning,
-                                  .title = each.title,
-                                  .detail = each.detail,
-                                  .node = node,
-                                  .subject = each.subject,
-                                  .arguments = {each.subject}}));
-  return found;
-}
-
-problem_set certificate_problems(std::vector<validity> certificates, const std::string& node,
-                                 unix_time now) {
+std::vector<condition> certificate_conditions(std::vector<validity> certificates, unix_time now) {
   std::ranges::sort(certificates, {}, &validity::until);
   for (const auto& [from, until] : certificates) {
     const auto left = until - std::chrono::floor<std::chrono::seconds>(now);
     // A short-lived certificate is always near its end.
     const auto notice = std::min(certificate_warning, (until - from) / 4);
     if (left < notice)
-      return {make_problem(
-          {"certificate", left < notice / 7 ? critical : warning,
-           "The TLS certificate on " + node + (left > 0s ? " expires soon" : " has expired"),
-           "It is valid until " + utc_text(until), node})};
+      return {{.kind = "certificate",
+               .title = std::string("The TLS certificate on {node} ") +
+                        (left > 0s ? "expires soon" : "has expired"),
+               .cause = "It is valid until " + utc_text(until),
+               .is_critical = left < notice / 7}};
   }
   return {};
 }
 
-problem_set proxy_problems(const m::ProxyConfig& config, const std::string& service,
-                           const std::string& node) {
-  problem_set found;
-  auto stale =
-      stale_proxy(config.service().id(), service, node, "Some of its inputs cannot be refreshed");
+condition stale_proxy(const std::string& id, const std::string& service, std::string_view symptom,
+                      std::string why) {
+  return {.kind = "proxy_stale",
+          .title = fmt::format("The proxy of {} on {{node}} {}", service, symptom),
+          .cause = std::move(why),
+          .argument = id,
+          .service = service,
+          .caused_by = server_outages()};
+}
+
+std::vector<condition> proxy_conditions(const m::ProxyConfig& config, const std::string& service,
+                                        unix_time now) {
+  std::vector<condition> found;
+  // Renewal is due within 90% of the lifetime.
+  if (const auto& leaf = config.leaf();
+      leaf.valid_before() > 0 &&
+      leaf.valid_before() - now.count() < (leaf.valid_before() - leaf.valid_after()) / 18)
+    found.push_back({.kind = "certificate",
+                     .title = "The certificate of " + service + " on {node} has not been renewed",
+                     .cause = "It is valid until " + utc_text(unix_time(leaf.valid_before())),
+                     .is_critical = true,
+                     .service = service});
+  auto stale = stale_proxy(config.service().id(), service, outdated_symptom,
+                           "Some of its inputs cannot be refreshed");
   bool is_stale = config.has_outdated_since() || config.partial();
   for (const auto& upstream : config.upstreams()) {
     is_stale = is_stale || upstream.unknown();
     for (const auto& [id, target] : upstream.targets()) {
       is_stale = is_stale || target.unknown();
       if (target.unknown()) {
-        stale.detail = "An upstream cannot be looked up: " + target.problem();
-        stale.caused_by.push_back(id_of("upstream", upstream.name(), service));
+        stale.cause = "An upstream cannot be looked up: " + target.problem();
+        stale.caused_by.push_back(problem_id("upstream", upstream.name(), service));
       }
       if (auto source = source_of(upstream, target);
           std::ranges::count(stale.caused_by, source) == 0)
         stale.caused_by.push_back(std::move(source));
     }
     if (auto dead = dead_upstream(config, upstream)) {
-      dead->title = fmt::format("{} on {} {} {}", service, node, dead->title, upstream.name());
-      dead->node = node;
-      dead->arguments = stale.arguments;
+      dead->title = fmt::format("{} on {{node}} {} {}", service, dead->title, upstream.name());
+      dead->argument = stale.argument;
       dead->service = service;
-      found.push_back(make_problem(*dead));
+      found.push_back(*std::move(dead));
     }
   }
   if (is_stale)
-    found.push_back(make_problem(stale));
+    found.push_back(std::move(stale));
   return found;
 }
 
-m::Problem unconfigured_proxy(const std::string& id, const std::string& service,
-                              const std::string& node, const std::string& why) {
-  auto problem = stale_proxy(id, service, node, why);
-  problem.title = fmt::format("The proxy of {} on {} gets no configuration", service, node);
-  return make_problem(problem);
-}
-
-problem_set xds_problems(const m::XdsStatus& status, const std::string& node) {
-  problem_set found;
-  for (const auto& stream : status.streams()) {
-    const auto& service = stream.service();
-    if (!stream.rejections().empty()) {
-      const auto& first = stream.rejections(0);
-      found.push_back(make_problem(
-          {"proxy_rejected", critical,
-           fmt::format("The proxy of {} on {} rejects its configuration", service, node),
-           fmt::format("{} {}: {}", first.type(), first.name(), first.message()), node, service}));
-    } else if (!stream.problem().empty() && stream.age() == 0) {  // else proxy_problems() has it
-      found.push_back(
-          make_problem(stale_proxy(stream.proxy_id(), service, node, stream.problem())));
-    }
+std::optional<condition> xds_condition(const m::XdsStreamStatus& stream) {
+  const auto& service = stream.service();
+  if (!stream.rejections().empty()) {
+    const auto& first = stream.rejections(0);
+    return condition{.kind = "proxy_rejected",
+                     .title = "The proxy of " + service + " on {node} rejects its configuration",
+                     .cause = fmt::format("{} {}: {}", first.type(), first.name(), first.message()),
+                     .is_critical = true,
+                     .service = service};
   }
-  return found;
+  if (stream.problem().empty() || stream.age() > 0)  // proxy_conditions() covers an age
+    return std::nullopt;
+  return stale_proxy(stream.proxy_id(), service, outdated_symptom, stream.problem());
 }
 
 }  // namespace troupe::actors::problems

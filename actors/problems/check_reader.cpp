@@ -52,14 +52,23 @@ std::optional<m::NodeService> owner_of(const storage::read_transaction& txn,
   return owner && m::folded(owner->service()) == m::folded(name) ? owner : std::nullopt;
 }
 
-void add_check(const storage::read_transaction& txn, const m::HealthCheck& row, unix_time since,
-               affected_node& node) {
+void add_check(const storage::read_transaction& txn, const m::HealthCheck& row, last_change since,
+               unix_time now, failing_checks& into) {
   failing_check check{.is = role_of(row),
                       .is_critical = row.status() == critical,
                       .name = first_line(row.name()),
                       .text = first_line(row.output().empty() ? row.notes() : row.output()),
                       .runbook = first_url(row.notes()),
-                      .since = since};
+                      .since = since.time};
+  // Without a type, no agent runs it.
+  check.has_run =
+      row.type().empty() || !row.output().empty() || row.modify_index() != row.create_index();
+  check.is_starting = check.is >= failing_check::role::plain && !row.type().empty() &&
+                      row.type() != "proxy" && (!check.has_run || since.is_first_result) &&
+                      now < since.time + startup_grace;
+  if (check.is_starting)
+    into.valid_until = std::min(into.valid_until, since.time + startup_grace);
+  auto& node = into.nodes[m::folded(row.node())];
   node.name = row.node();
   if (row.service_id().empty())
     return node.checks.push_back(std::move(check));
@@ -89,6 +98,20 @@ bool add_instances(const storage::read_transaction& txn, affected_node& node, st
 
 }  // namespace
 
+catalog_view catalog_view_of(const storage::read_transaction& txn) {
+  const auto services_on = [&txn](const std::string& name) {
+    affected_node node{name};
+    auto left = rows_read_max;
+    add_instances(txn, node, left);
+    std::set<std::string> services;
+    for (const auto& [id, instance] : node.instances)
+      services.insert(instance.service);
+    return services;
+  };
+  return {[&txn](const std::string& service) { return storage::read_instance_count(txn, service); },
+          services_on};
+}
+
 std::uint64_t check_reader::version(const storage::read_transaction& txn) {
   namespace names = storage::index_names;
   return storage::largest_index(txn, {names::nodes, names::services, names::checks});
@@ -110,8 +133,8 @@ void check_reader::follow_timeline(const storage::read_transaction& txn) {
     timeline_index_ = entry->index();
     tags_.on_entry(*entry);
     if (!entry->check_id().empty() && entry->session_id().empty())
-      since_[storage::check_table::key(entry->node(), entry->check_id())] =
-          unix_time(entry->time());
+      since_[storage::check_table::key(entry->node(), entry->check_id())] = {
+          unix_time(entry->time()), entry->was().empty()};
   }
   timeline_read_ = last;
 }
@@ -128,9 +151,9 @@ failing_checks check_reader::read(const storage::read_transaction& txn, unix_tim
       found.is_truncated = since_.size() == rows_read_max;
       const std::string key(rows.key().substr(prefix.size()));
       const auto before = known.find(key);
-      const auto since = since_[key] = before == known.end() ? now : before->second;
+      const auto since = since_[key] = before == known.end() ? last_change{now} : before->second;
       if (const auto check = txn.get<storage::check_table>(key))
-        add_check(txn, *check, since, found.nodes[m::folded(check->node())]);
+        add_check(txn, *check, since, now, found);
     }
   }
   auto left = rows_read_max;

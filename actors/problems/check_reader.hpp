@@ -6,6 +6,7 @@
 #include <unordered_map>
 
 #include "actors/problems/check_rules.hpp"
+#include "actors/problems/lost_services.hpp"
 #include "actors/problems/tag_reader.hpp"
 #include "storage/lmdb/transaction.hpp"
 
@@ -13,6 +14,17 @@ namespace troupe::actors::problems {
 
 // Of failing checks, and again of instances on failing nodes.
 inline constexpr std::size_t rows_read_max = 10'000;
+
+// A new check that has not passed by then counts as failed.
+inline constexpr auto startup_grace = 5min;
+
+struct last_change {
+  unix_time time{0};
+  bool is_first_result = false;
+};
+
+// Valid as long as `txn`.
+catalog_view catalog_view_of(const storage::read_transaction& txn);
 
 class check_reader {
  public:
@@ -27,7 +39,7 @@ class check_reader {
   std::uint64_t timeline_read_ = 0;
   std::uint64_t timeline_index_ = 0;  // of that entry
   tag_reader tags_;
-  std::unordered_map<std::string, unix_time> since_;  // by the check's key
+  std::unordered_map<std::string, last_change> since_;  // by the check's key
 };
 
 }  // namespace troupe::actors::problems

@@ -39,6 +39,22 @@ bool repeats(const failing_check& alias, const std::vector<failing_check>& check
   });
 }
 
+void count_instance(const affected_node& node, const affected_instance& instance,
+                    lost_capacity& into) {
+  const auto any = [&](auto test) {
+    const auto counts = [&](const failing_check& each) { return each.is_critical && test(each); };
+    return std::ranges::any_of(node.checks, counts) || std::ranges::any_of(instance.checks, counts);
+  };
+  if (any([](const auto& each) { return each.is == role::maintenance; }))
+    ++into.planned;
+  else if (any([](const auto& each) { return !each.is_starting; }))
+    ++into.failed;
+  else if (any([](const auto& each) { return each.has_run && each.is != role::alias; }))
+    ++into.starting;
+  else if (any([](const auto&) { return true; }))
+    ++into.unchecked;
+}
+
 class check_grouping {
  public:
   check_grouping(const failing_checks& failing, const may_read& may, bool reads_all_nodes)
@@ -66,7 +82,7 @@ class check_grouping {
 
  private:
   cause& add(draft problem, const failing_check& check) {
-    auto& found = causes_[id_of(problem.kind, problem.subject, problem.service)];
+    auto& found = causes_[problem_id(problem.kind, problem.subject, problem.service)];
     if (found.main == nullptr || weight_of(check) < weight_of(*found.main)) {
       found.problem = std::move(problem);
       found.main = &check;
@@ -93,13 +109,13 @@ class check_grouping {
     };
     switch (check.is) {
       case role::gossip:
-        return as("node_down", critical, " is down");
+        return as("node_down", warning, " is down");
       case role::exclusion:
-        return as("node_unresponsive", critical, " is unresponsive");
+        return as("node_unresponsive", warning, " is unresponsive");
       case role::maintenance:
         return as("maintenance", maintenance, " is in maintenance");
       default:
-        return as("node_check", check.is_critical ? critical : warning, ": " + check.name);
+        return as("node_check", warning, ": " + check.name);
     }
   }
 
@@ -119,16 +135,7 @@ class check_grouping {
                   {"-service", check.sidecar.empty() ? id : ""}},
                  check);
     const auto title = check.sidecar.empty() ? service : "The sidecar of " + service;
-    return add({"service_check",
-                check.is_critical ? critical : warning,
-                title,
-                {},
-                node,
-                service,
-                {},
-                {},
-                {service}},
-               check);
+    return add({"service_check", warning, title, {}, node, service, {}, {}, {service}}, check);
   }
 
   // A node that is down or in maintenance explains all else that fails on it.
@@ -139,6 +146,10 @@ class check_grouping {
     for (const auto& check : node.checks) {
       if (!is_out || check.is == role::gossip || check.is == role::maintenance)
         own.insert(&add_of_node(node.name, check));
+    }
+    if (has_role(node.checks, role::maintenance)) {
+      for (auto* each : own)
+        each->problem.severity = maintenance;
     }
     for (const auto& [id, instance] : node.instances) {
       if (!may_(resource::service, instance.service)) {
@@ -182,15 +193,22 @@ class check_grouping {
     std::set<std::string> services;
     for (const auto* instance : of.instances)
       services.insert(instance->service);
-    if (of.main->is <= role::exclusion) {
-      problem.add_explains(id_of("agent", problem.node()));
+    if (of.main->is <= role::exclusion && problem.severity() != maintenance) {
+      problem.add_explains(problem_id("agent", problem.node()));
       if (services.empty() || services == std::set<std::string>{"consul"})
-        problem.add_caused_by(id_of("server_unreachable", problem.node()));
+        problem.add_caused_by(problem_id("server_unreachable", problem.node()));
     }
     if (services.empty())
       return problem;
     problem.set_impact(counted(of.instances.size(), "instance") +
                        (of.main->is_critical ? " affected" : " with a warning"));
+    const auto is_critical = [this](const std::string& service) {
+      return failing_.is_truncated ||
+             capacities_.at(service).is_critical(failing_.instance_counts.at(service));
+    };
+    if (of.main->is_critical && problem.severity() == warning &&
+        std::ranges::any_of(services, is_critical))
+      problem.set_severity(std::string(critical));
     if (of.main->is_critical && reads_all_nodes_)
       add_outages(services, problem);
     return problem;
@@ -224,12 +242,22 @@ class check_grouping {
   const failing_checks& failing_;
   const may_read& may_;
   bool reads_all_nodes_;
-  std::unordered_map<std::string, cause> causes_;      // by ID
-  std::unordered_map<std::string, std::size_t> down_;  // critical instances, by service
+  capacity_table capacities_ = capacities_of(failing_);  // also on hidden nodes
+  std::unordered_map<std::string, cause> causes_;        // by ID
+  std::unordered_map<std::string, std::size_t> down_;    // critical instances, by service
   check_problems out_;
 };
 
 }  // namespace
+
+capacity_table capacities_of(const failing_checks& failing) {
+  capacity_table found;
+  for (const auto& [key, node] : failing.nodes) {
+    for (const auto& [id, instance] : node.instances)
+      count_instance(node, instance, found[instance.service]);
+  }
+  return found;
+}
 
 check_problems group_checks(const failing_checks& failing, const may_read& may,
                             bool reads_all_nodes) {

@@ -1,6 +1,7 @@
 // Groups failing health checks by their root cause. Pure.
 #pragma once
 
+#include <algorithm>
 #include <cstdint>
 #include <map>
 #include <string>
@@ -22,6 +23,8 @@ struct failing_check {
   std::string runbook = {};
   std::string sidecar = {};  // that service's name, if it is a check of the instance's sidecar
   unix_time since{0};
+  bool is_starting = false;  // it is new, and has not passed yet
+  bool has_run = true;
 };
 
 struct affected_instance {
@@ -41,7 +44,25 @@ struct failing_checks {
   std::unordered_map<std::string, std::size_t> instance_counts;  // of their services
   bool is_truncated = false;
   problem_set unheld_tags = {};
+  unix_time valid_until = unix_time::max();  // then a check no longer counts as starting
 };
+
+// A service's instances that are out of discovery, by the reason.
+struct lost_capacity {
+  std::size_t planned = 0;
+  std::size_t unchecked = 0;  // starting, without a result
+  std::size_t starting = 0;
+  std::size_t failed = 0;
+
+  std::size_t down() const { return planned + unchecked + starting + failed; }
+  // None is healthy, or more than half of those that should be have failed.
+  bool is_critical(std::size_t instances) const {
+    const auto healthy = instances - std::min(instances, down());
+    return failed > healthy || (healthy == 0 && starting > 0);
+  }
+};
+using capacity_table = std::unordered_map<std::string, lost_capacity>;  // by service
+capacity_table capacities_of(const failing_checks& failing);
 
 struct check_problems {
   problem_set problems;

@@ -16,6 +16,8 @@ namespace troupe::actors::problems {
 namespace {
 
 constexpr auto lag_max = 60s;
+constexpr double failing_share_min = 0.05;        // as in the UI's topology/model.js
+constexpr double critical_failures_per_s = 0.15;  // one failure of a rare caller is no outage
 constexpr std::chrono::days peer_root_warning{14};
 constexpr std::chrono::days ca_critical{2};
 
@@ -28,6 +30,7 @@ std::string tolerance_text(std::size_t reachable, std::size_t voters) {
                              : fmt::format("{}; {} more may fail", counts, reachable - quorum);
 }
 
+// These only warn: a lost quorum shows as no_leader.
 void add_quorum(const m::DatacenterStatus& status, const std::string& own_node,
                 std::size_t expected_voters, std::vector<std::string> departed,
                 problem_set& found) {
@@ -42,10 +45,10 @@ void add_quorum(const m::DatacenterStatus& status, const std::string& own_node,
     if (responds)
       continue;
     found.push_back(make_problem({.kind = "server_unreachable",
-                                  .severity = critical,
+                                  .severity = warning,
                                   .title = "Server " + name + " is unreachable from " + own_node,
                                   .subject = name}));
-    found.back().add_explains(id_of("agent", name));
+    found.back().add_explains(problem_id("agent", name));
   }
   // Autopilot removes a dead server, and clusters are planned with an odd number.
   const auto expected =
@@ -53,13 +56,13 @@ void add_quorum(const m::DatacenterStatus& status, const std::string& own_node,
   std::ranges::sort(departed);
   if (voters > 0 && voters < expected)
     found.push_back(make_problem(
-        {"redundancy", voters < 3 && !departed.empty() ? critical : warning,
+        {"redundancy", warning,
          fmt::format("Only {} of {} expected servers vote", voters, expected),
          departed.empty() ? "" : fmt::format("Failed or left: {}", fmt::join(departed, ", "))}));
   for (auto& each : found) {
     each.set_impact(tolerance_text(reachable, voters));
     for (const auto& name : departed)  // autopilot's state lists a removed server a little longer
-      each.add_explains(id_of("agent", name));
+      each.add_explains(problem_id("agent", name));
   }
 }
 
@@ -103,7 +106,7 @@ void add_backup(const m::DatacenterStatus& status, problem_set& found) {
                                       : "The scheduled backup is overdue",
        .detail = (saved > 0s ? "The newest is of " + utc_text(saved) : "None has been saved") +
                  (failed > saved ? failed_on : ""),
-       .caused_by = {id_of("no_leader")}}));
+       .caused_by = {problem_id("no_leader")}}));
 }
 
 }  // namespace
@@ -122,12 +125,13 @@ problem_set autopilot_problems(const m::AutopilotState& state) {
   for (const auto& server : state.servers()) {
     const auto& name = server.name();
     if (!server.healthy())
-      found.push_back(make_problem(
-          {.kind = "server_unhealthy",
-           .severity = warning,
-           .title = "Server " + name + " does not keep up with the leader",
-           .subject = name,
-           .caused_by = {id_of("agent", name), id_of("slow_disk", name), id_of("no_leader")}}));
+      found.push_back(
+          make_problem({.kind = "server_unhealthy",
+                        .severity = warning,
+                        .title = "Server " + name + " does not keep up with the leader",
+                        .subject = name,
+                        .caused_by = {problem_id("agent", name), problem_id("slow_disk", name),
+                                      problem_id("no_leader")}}));
   }
   return found;
 }
@@ -140,7 +144,7 @@ problem_set feature_level_problems(const m::RaftStatus& own) {
                         .severity = warning,
                         .title = "The upgrade is not finalized",
                         .detail = "Until it is, a rollback remains possible",
-                        .caused_by = {id_of("upgrade", "versions")}})};
+                        .caused_by = {problem_id("upgrade", "versions")}})};
 }
 
 problem_set datacenter_problems(const std::string& name, const m::result<m::RaftStatus>& probe) {
@@ -201,8 +205,8 @@ problem_set replication_problems(const m::ReplicationStatus& status) {
                   (is_broken ? each.state() : "more than a minute behind"),
          .detail = each.stop_reason().empty() ? each.last_error_message() : each.stop_reason(),
          .subject = what,
-         .caused_by = {id_of("datacenter", each.source()),
-                       id_of("datacenter", each.destination())}}));
+         .caused_by = {problem_id("datacenter", each.source()),
+                       problem_id("datacenter", each.destination())}}));
   }
   return found;
 }
@@ -216,23 +220,35 @@ problem_set traffic_problems(const m::Traffic& traffic) {
   problem_set found;
   for (const auto& edge : traffic.edges()) {
     const auto rates = edge.history().begin();
-    if (rates == edge.history().end() || rates->minutes_ago() > 0 ||
-        2 * rates->failed() <= rates->connections())
+    if (rates == edge.history().end() || rates->minutes_ago() > 0 || rates->failed() <= 0 ||
+        rates->failed() < failing_share_min * rates->connections())
       continue;
+    // A denial is the policy at work.
+    const auto broken = rates->failed() - rates->denied();
+    const bool is_denied = rates->denied() > 0 && rates->denied() >= broken;
+    const bool is_lost =
+        !is_denied && 2 * broken > rates->connections() && broken >= critical_failures_per_s;
+    const auto& from = edge.source();
+    const auto source =
+        from.peer().empty() ? from.name() : "peer:" + from.peer() + "/" + from.name();
     const auto& to = edge.destination();
     const auto pair = name_of(edge.source()) + " to " + name_of(to);
     found.push_back(make_problem(
         {.kind = "traffic",
-         .severity = warning,
-         .title = "Connections from " + pair + (rates->denied() > 0 ? " are denied" : " fail"),
+         .severity = is_lost ? critical : warning,
+         .title = "Connections from " + pair + (is_denied ? " are denied" : " fail"),
          .service = to.peer().empty() ? to.name() : edge.source().name(),
          .subject = pair,
-         .caused_by = {id_of("upstream", name_of(to), edge.source().name()), outage_of(name_of(to)),
-                       id_of("datacenter", to.datacenter()), id_of("peering", to.peer())},
-         .arguments = {edge.source().peer().empty()
-                           ? edge.source().name()
-                           : "peer:" + edge.source().peer() + "/" + edge.source().name(),
-                       to.name()}}));
+         .caused_by = {problem_id("upstream", name_of(to), edge.source().name()),
+                       outage_of(name_of(to)), problem_id("datacenter", to.datacenter()),
+                       problem_id("peering", to.peer())},
+         .arguments = is_denied ? std::vector{source, to.name()}
+                                : std::vector<std::string>{"-sidecar-for", from.name(), "-upstream",
+                                                           to.name()},
+         .remedy = is_denied ? "intention" : ""}));
+    found.back().set_impact(
+        fmt::format("{:.0f}% of the last minute's attempts",
+                    100 * rates->failed() / std::max(rates->failed(), rates->connections())));
   }
   return found;
 }
@@ -244,7 +260,7 @@ problem_set ca_problems(const m::CaRoots& roots, unix_time now) {
     return {make_problem({.kind = "ca_certificate",
                           .severity = warning,
                           .title = "The mesh CA has no signing certificate yet",
-                          .caused_by = {id_of("no_leader")}})};
+                          .caused_by = {problem_id("no_leader")}})};
   const auto notice = ca::notice_of_expiry(*active, now / 1s);
   if (!notice)
     return {};

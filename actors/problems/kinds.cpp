@@ -21,7 +21,8 @@ constexpr kind kinds[] = {
     {"no_leader", everyone,
      "Writes and health updates fail here, unless it reaches a server that has a leader",
      "Run `troupe status` on the other servers first: if one has a leader, repair the network. "
-     "Otherwise see runbook/quorum-loss.md."},
+     "Otherwise see runbook/quorum-loss.md.",
+     0s, 10s},
     {"servers_unreachable", everyone, "This agent serves only what it has cached",
      "Run `troupe status` on a server. If it responds, check this agent's path to the RPC port."},
     {"server_unreachable", operators, "",
@@ -31,14 +32,15 @@ constexpr kind kinds[] = {
     {"redundancy", operators, "",
      "Start or replace the missing servers. If they left on purpose, see status.md#kinds."},
     {"datacenter", everyone, "Requests, failover and replication that need it fail",
-     "Run `troupe status` in that datacenter. If it has a leader, check the WAN link."},
+     "Run `troupe status` in that datacenter. If it has a leader, check the WAN link.", 0s, 10s},
     {"peering", peering, "Imported and exported services are outdated or missing",
      "Run `troupe peering read -name{}`, and the same at the peer. See "
-     "peering.md#a-failing-peering."},
+     "peering.md#a-failing-peering.",
+     0s, 10s},
     {"peer_certificate", peering, "Connections to the peer fail after it expires",
      "Have the peer rotate its root CA."},
     {"replication", operators, "Changes at the source do not take effect here",
-     "Run `troupe operator replication status`. See replication.md#status.", 5s},
+     "Run `troupe operator replication status`. See replication.md#status.", 5s, 15s},
     {"backup", operators, "A restore would lose more than one interval of writes",
      "Read the leader's log. See backups.md#scheduled-snapshots."},
     {"ca_certificate", everyone, "No certificates are issued while it is invalid",
@@ -46,7 +48,8 @@ constexpr kind kinds[] = {
     {"upgrade", operators, "Some features of the new version are unavailable",
      "Run `troupe operator upgrade status`, upgrade the remaining servers, then finalize."},
     {"node_down", catalog, no_instances,
-     "Start the agent or repair its network. If it is gone for good, run `troupe force-leave{}`."},
+     "Start the agent, or open its gossip port. If it is gone for good, run `troupe "
+     "force-leave{}`."},
     {"node_unresponsive", catalog, no_instances,
      "Check the node's load and network. See unresponsive-nodes.md."},
     {"node_check", catalog, no_instances, "Fix what the check's output reports."},
@@ -57,8 +60,9 @@ constexpr kind kinds[] = {
      "-service{}`."},
     {"maintenance", catalog, no_instances,
      "When the work is done, run `troupe maint -disable{}` on the node."},
-    {"traffic", catalog, "Most attempts of the last minute have failed",
-     "Run `troupe intention why{}`, and see the diagnosis of the source's instances in the UI."},
+    {"traffic", catalog, "",
+     "Run `troupe troubleshoot proxy{}` on a node of the source, with the instance's ID if that "
+     "differs."},
     {"agent_silent", catalog, "Its own problems are unknown, and its checks may be outdated",
      "Run `troupe status` on it. It needs the servers' RPC port and node:write for its name."},
     {"agent_version", catalog, "It does not report its own problems", "Upgrade the agent."},
@@ -100,12 +104,88 @@ constexpr kind kinds[] = {
      "Correct the setting that the message names. See xds.md#status."},
     {"upstream", agent, "Connections to it fail",
      "Run `troupe troubleshoot proxy -proxy-id{}` on the node.", 5s},
+    {"service_lost", agent, "Lookups find nothing",
+     "Start and register it again. If it is gone for good, run `troupe services deregister -id{}` "
+     "on its node."},
+    {"registration", agent, "The catalog does not show its current state",
+     "Correct the definition, and register it again.", 2s},
+    {"dns", agent, "Applications on this node cannot resolve services",
+     "Fix the other problems first, then read the agent's log. See outages.md."},
+    {"rpc", agent, "API requests and health updates fail on this node",
+     "Check its path to the RPC port of every server. See runbook/alerts.md#failing-rpcs."},
+    {"task", agent_log, "Its results are outdated or missing",
+     "Fix what the cause names. The agent retries, and its log has more.", 5s},
+    {"reload", agent_log, "It keeps its former settings, and may fail to start again",
+     "Correct the file, then run `troupe reload` on the node. See agent.md#reload."},
+    {"gossip", agent, "Failures are detected late, or falsely",
+     "Allow UDP as well as TCP on the gossip port, in both directions, and check its "
+     "advertise_addr. See "
+     "runbook/alerts.md#failed-members."},
+    {"clock_skew", agent, "Tokens and certificates end at the wrong time there",
+     "Synchronize the clocks with NTP. If most nodes have this problem, start with the leader."},
+    {"disk_low", agent, "Writes and registrations fail once it is full",
+     "Free or add space for its data directory. See outages.md#full-disks."},
+    {"disk_write", agent_log, "Registrations fail, or are lost at a restart",
+     "Check the space, permissions and mount of the path that the cause names."},
+    {"file_descriptors", agent, "Connections and checks fail once all are in use",
+     "Raise the limit, or find who holds them. See runbook/alerts.md#file-descriptors."},
+    {"damaged_data", agent, "Unless an operator discarded it, the disk may be failing",
+     "Read reason.txt under damaged/ in the data directory, then delete that folder. See "
+     "data-integrity.md#at-a-start."},
+    {"state_diverged", agent_log, "Reads may return wrong data",
+     "A server that a majority contradicts repairs itself. Otherwise see "
+     "data-integrity.md#while-running."},
+    {"raft_snapshot", agent_log, "Its log keeps growing",
+     "Check the space and permissions of its data directory. See "
+     "runbook/alerts.md#raft-snapshots."},
+    {"raft_rejected", agent_log, "The two servers do not replicate",
+     "Stop the one with another cluster's data. See runbook/lost-disk.md#one-server-of-several.",
+     10s},
+    {"audit_log", agent_log, "Requests are served without a record",
+     "Check the disk and the path of that sink. See audit-log.md#lost-lines."},
     {"agent_unchecked", agent, "Problems may be missing from this list",
      "Read the agent's log, and fix its listed problems first."},
     {"unchecked", everyone, "Problems may be missing from this list",
      "Fix the other problems first, or ask an agent closer to the source."},
     {"hidden", everyone, "Problems may be missing from this list",
      "Use a token with operator:read, peering:read, and read access to all nodes and services."},
+};
+
+static_assert(std::ranges::all_of(condition_kinds, [](std::string_view name) {
+  return std::ranges::any_of(
+      kinds, [name](const kind& each) { return each.name == name && each.is_of_agent(); });
+}));
+
+// Reports carry only the name, so that an agent cannot choose the command that an operator pastes.
+constexpr std::pair<std::string_view, std::string_view> remedies[] = {
+    {"advertise",
+     "Check that the others can reach its advertise_addr on the gossip port, and its load. See "
+     "agent.md#addresses."},
+    {"agent_token",
+     "Give the agent a token with node:write for its name: `troupe acl set-agent-token agent "
+     "SECRET`. See acls.md#agent-tokens."},
+    {"dns_token",
+     "Run `troupe secure dns` once for all enrolled agents, or correct acl.tokens.dns on this one. "
+     "See secure.md#dns."},
+    {"external_service",
+     "Register it again. Otherwise this ends after an hour. See external-checks.md."},
+    {"intention", "Run `troupe intention why{}`."},
+    {"join",
+     "Gossip finds no live server. Start the servers, or check retry_join, the gossip key, and TCP "
+     "and UDP on the gossip port. See gossip.md."},
+    {"limit", "Reduce the load, or raise that limit. See limits.md."},
+    {"server_service",
+     "Start that server, or register the service elsewhere. If both are gone for good, run `troupe "
+     "force-leave -prune{}`."},
+    {"service_token",
+     "Register it again with a valid token that has service:write. See "
+     "acls.md#registering-services."},
+    {"task_token",
+     "Replace the token of the agent or of the registration, or grant what it lacks. See "
+     "acls.md#agent-tokens."},
+    {"tls",
+     "Compare the TLS settings, CA and clock of this agent and the servers. See "
+     "runbook/expired-certificates.md."},
 };
 
 std::string printable(std::string_view text) {
@@ -123,13 +203,9 @@ const kind* find_kind(std::string_view name) {
   return found == std::end(kinds) ? nullptr : found;
 }
 
-std::string id_of(std::string_view kind, std::string_view subject, std::string_view service) {
-  return fmt::format("{}/{}/{}", kind, service, subject);
-}
-
 m::Problem make_problem(const draft& from) {
   m::Problem made;
-  made.set_id(id_of(from.kind, from.subject, from.service));
+  made.set_id(problem_id(from.kind, from.subject, from.service));
   made.set_kind(std::string(from.kind));
   made.set_severity(std::string(from.severity));
   made.set_title(printable(from.title));
@@ -137,6 +213,7 @@ m::Problem make_problem(const draft& from) {
   made.set_node(from.node);
   made.set_service(from.service);
   made.set_subject(from.subject);
+  made.set_remedy(printable(from.remedy));
   made.mutable_caused_by()->Assign(from.caused_by.begin(), from.caused_by.end());
   made.mutable_arguments()->Assign(from.arguments.begin(), from.arguments.end());
   return made;
@@ -151,7 +228,7 @@ m::Problem unchecked(const std::string& what, const std::string& why) {
 }
 
 std::string outage_of(std::string_view service) {
-  return id_of("outage", m::folded(service));
+  return problem_id("outage", m::folded(service));
 }
 
 std::string next_step_of(const kind& of, const m::Problem& problem) {
@@ -162,14 +239,25 @@ std::string next_step_of(const kind& of, const m::Problem& problem) {
   std::string words;
   for (const auto& each : problem.arguments())
     words += " " + (!each.empty() && std::ranges::all_of(each, is_plain) ? each : "NAME");
-  return fmt::format(fmt::runtime(of.next_step), words);
+  const auto* remedy = std::ranges::find_if(
+      remedies, [&](const auto& each) { return each.first == problem.remedy(); });
+  return fmt::format(fmt::runtime(remedy == std::end(remedies) ? of.next_step : remedy->second),
+                     words);
+}
+
+std::string manual_page_in(std::string_view next_step) {
+  auto last = next_step.substr(next_step.rfind(' ') + 1);
+  if (!last.ends_with('.') || last.ends_with("`.") || last.find(".md") == std::string_view::npos)
+    return {};
+  last.remove_suffix(1);
+  return std::string(last);
 }
 
 bool is_visible(const m::Problem& problem, const may_read& may) {
   using m::acl::resource;
   const auto* found = find_kind(problem.kind());
   const auto rule = found == nullptr ? operators : found->shown_to;
-  if ((rule == operators && !may(resource::operator_, {})) ||
+  if (((rule == operators || rule == agent_log) && !may(resource::operator_, {})) ||
       (rule == peering && !may(resource::peering, {})))
     return false;
   if (problem.kind() == "traffic" && !may(resource::intention, problem.service()))

@@ -9,6 +9,7 @@
 #include <string_view>
 #include <vector>
 
+#include "actors/runtime/conditions.hpp"
 #include "messages/acl/permissions.hpp"
 #include "messages/problems/problems.pb.h"
 
@@ -35,6 +36,7 @@ enum class visibility : std::uint8_t {
   peering,    // peering:read
   catalog,    // node:read and service:read for the names that it has
   agent,      // the same, and agents report it of themselves
+  agent_log,  // also operator:read, because its cause may quote anything
 };
 
 struct kind {
@@ -43,6 +45,9 @@ struct kind {
   std::string_view impact;        // unless the problem has its own
   std::string_view next_step;     // "{}" stands for the problem's arguments
   std::chrono::seconds delay{0};  // shorter ones are part of normal operation
+  std::chrono::seconds grace{0};  // until then it is at most a warning: a restart looks alike
+
+  constexpr bool is_of_agent() const { return shown_to >= visibility::agent; }
 };
 
 std::span<const kind> all_kinds();
@@ -59,17 +64,17 @@ struct draft {
   std::string subject = {};
   std::vector<std::string> caused_by = {};
   std::vector<std::string> arguments = {};
+  std::string_view remedy = {};
 };
 
-// Without the node, so that the same problem on many nodes is listed once.
-std::string id_of(std::string_view kind, std::string_view subject = {},
-                  std::string_view service = {});
 m::Problem make_problem(const draft& from);
 m::Problem unchecked(const std::string& what, const std::string& why);
 // For `caused_by` and `explains`: the service has no healthy instance.
 std::string outage_of(std::string_view service);
 
 std::string next_step_of(const kind& of, const m::Problem& problem);
+// The page of the manual that a next step names; empty: none.
+std::string manual_page_in(std::string_view next_step);
 bool is_visible(const m::Problem& problem, const may_read& may);
 
 // "1 instance", "2 instances"

@@ -10,7 +10,9 @@
 #include <caf/stateful_actor.hpp>
 #include <caf/typed_event_based_actor.hpp>
 
+#include "actors/problems/announcer.hpp"
 #include "actors/problems/check_reader.hpp"
+#include "actors/problems/lost_services.hpp"
 #include "actors/problems/problem_list.hpp"
 #include "actors/runtime/errors.hpp"
 #include "actors/runtime/outside.hpp"
@@ -57,7 +59,8 @@ class list_state {
     // All from the monitor.
     return {
         [this](m::Problems& found) {
-          is_changed_ = is_changed_ || found.SerializeAsString() != monitored_.SerializeAsString();
+          if (found.SerializeAsString() != monitored_.SerializeAsString())
+            is_changed_ = has_new_reports_ = true;
           monitored_ = std::move(found);
         },
         [this](const m::ProblemTick&) { refresh(); },
@@ -100,7 +103,7 @@ class list_state {
     if (!std::exchange(is_changed_, false))
       return;
     auto causes = causes_for(nullptr);
-    set_gauges(causes);
+    gauges_.set(causes);
     whole_ = make_list(std::move(causes), source_for(nullptr));
     restricted_.clear();
     if (may_read_state)
@@ -111,11 +114,17 @@ class list_state {
   void read_checks(unix_time now) {
     const auto read = storage::checked_read(*needs_.state, [&](const auto& txn) {
       const auto version = check_reader::version(txn);
-      if (version != version_)
+      if (version != version_ || now >= checks_.valid_until) {
         checks_ = reader_.read(txn, now);
+        is_changed_ = true;
+      }
+      if (std::exchange(has_new_reports_, false) || is_changed_) {
+        lost_.update(monitored_, checks_, catalog_view_of(txn), now);
+        is_changed_ = true;
+      }
       return version;
     });
-    is_changed_ = is_changed_ || !read || *read != version_;
+    is_changed_ = is_changed_ || !read;
     version_ = read ? std::optional(*read) : std::nullopt;
     checked_at_ = now;
   }
@@ -128,27 +137,28 @@ class list_state {
                no_leader(needs_.datacenter)};
     else if (!version_ || !raft.is_complete() || raft.last_contact() > state_age_max)
       found = {unchecked("health", "This server's state is outdated")};
-    is_changed_ = is_changed_ || found.size() != own_.lasting(now.steady).size();
     own_.set("leader", std::move(found), now);
+    const auto before = std::exchange(own_lasting_, own_.lasting(now.steady));
+    is_changed_ = is_changed_ || !std::ranges::equal(before, own_lasting_, {},
+                                                     &m::Problem::severity, &m::Problem::severity);
   }
 
   problem_set causes_for(const caller_ptr& who) const {
     const auto may = read_access_of(who);
     auto found = group_checks(checks_, may, reads_all(who, resource::node));
-    for (const auto& each : monitored_.problems()) {
+    for (auto& each : lost_.apply(monitored_)) {
       if (is_visible(each, may))
-        found.problems.push_back(each);
+        found.problems.push_back(std::move(each));
       else
         found.has_hidden = true;
     }
-    std::ranges::move(own_.lasting(steady_time::max()), std::back_inserter(found.problems));
+    std::ranges::copy(own_lasting_, std::back_inserter(found.problems));
     // As elsewhere, an anonymous caller does not learn whether anything was hidden.
     if (who && !is_named(*who))
       found.problems.push_back(
           make_problem({"hidden", unknown, "Health is unknown without a token"}));
     else if (found.has_hidden && whole_.status() != "ok")
-      found.problems.push_back(
-          make_problem({"hidden", unknown, "ACLs hide problems from your token"}));
+      found.problems.push_back(hidden_problems());
     return root_causes(std::move(found.problems));
   }
 
@@ -161,22 +171,13 @@ class list_state {
     return source;
   }
 
-  void set_gauges(const problem_set& causes) {
-    for (auto& [labels, count] : counts_)
-      count = 0;
-    for (const auto& each : causes)
-      ++counts_[{each.kind(), each.severity()}];
-    for (const auto& [labels, count] : counts_)
-      process_metrics()
-          .gauge({"problems", {{"kind", labels.first}, {"severity", labels.second}}},
-                 "Entries of the problem list, on each server.")
-          .set(count);
-  }
-
   pointer self_;
   monitor_needs needs_;
   m::Problems monitored_;
   problem_sources own_;
+  problem_set own_lasting_;
+  lost_services lost_;
+  bool has_new_reports_ = false;  // since lost_ was updated
   check_reader reader_;
   failing_checks checks_;
   std::optional<std::uint64_t> version_;  // of checks_; unset: they could not be read
@@ -185,8 +186,7 @@ class list_state {
   bool is_changed_ = true;
   m::ProblemList whole_;
   std::map<std::pair<std::string, bool>, m::ProblemList> restricted_;  // by rights and is_named()
-  // By kind and severity. One series exists from the start, so that the metric is never absent.
-  std::map<std::pair<std::string, std::string>, int> counts_{{{"no_leader", "critical"}, 0}};
+  problem_gauges gauges_{listed_problems, "no_leader"};
 };
 
 }  // namespace
@@ -194,6 +194,10 @@ class list_state {
 m::Problem no_leader(const std::string& datacenter) {
   return make_problem({"no_leader", critical, "This server sees no leader in " + datacenter,
                        "The other servers have failed, are partitioned from it, or cannot vote"});
+}
+
+m::Problem hidden_problems() {
+  return make_problem({"hidden", unknown, "ACLs hide problems from your token"});
 }
 
 may_read read_access_of(caller_ptr who) {

@@ -12,6 +12,7 @@ namespace troupe::actors::problems {
 inline constexpr auto leader_sources = "health, agents, replication and peerings";
 
 m::Problem no_leader(const std::string& datacenter);
+m::Problem hidden_problems();
 // Null reads everything.
 may_read read_access_of(caller_ptr who);
 

@@ -86,18 +86,36 @@ class list_request : public std::enable_shared_from_this<list_request> {
   // The leader may not have this agent's report, or there may be no leader.
   void add_unreported() {
     const auto may = caller_access();
-    const auto raised = current_conditions();
-    auto found = own_.problems;
-    std::erase_if(found, [&](const m::Problem& each) {
-      return std::ranges::count(raised, each.kind(), &condition::kind) == 0 ||
-             !is_visible(each, may) ||
-             std::ranges::count(list_.problems(), each.kind(), &m::Problem::kind) > 0;
-    });
+    const auto is_listed = [this](const std::string& id) {
+      return std::ranges::count(list_.problems(), id, &m::Problem::id) > 0;
+    };
+    problem_set found;
+    for (const auto& each : own_.problems) {
+      // Only the servers know every cause.
+      if (is_listed(each.id()) || std::ranges::any_of(each.caused_by(), is_listed) ||
+          (own_.is_reported && !each.caused_by().empty()))
+        continue;
+      if (is_visible(each, may))
+        found.push_back(each);
+      else if (list_.status() == "ok")
+        found.push_back(hidden_problems());
+    }
+    if (own_.is_reported && list_.omitted() > 0)
+      return;
     if (found.empty() || list_.sources().empty())
       return;
     auto own = make_list(root_causes(std::move(found)), list_.sources(0));
     own.clear_sources();
     merge_list(own, list_);
+  }
+
+  std::string_view remedy_for(const m::failure& why) const {
+    if (!own_.knows_live_server)
+      return "join";
+    return why.reason == m::error_reason::certificate_unverified ||
+                   why.reason == m::error_reason::handshake_failed
+               ? "tls"
+               : "";
   }
 
   m::ProblemList without_servers(const std::string& datacenter, const m::failure& why) const {
@@ -131,8 +149,13 @@ class list_request : public std::enable_shared_from_this<list_request> {
     if (needs_.leads != nullptr && !needs_.leads->leader_known())
       found.push_back(no_leader(needs_.datacenter));
     else if (needs_.leads == nullptr && !has_responded)
-      found.push_back(make_problem({"servers_unreachable", critical,
-                                    "This agent reaches no working server of " + datacenter}));
+      found.push_back(
+          make_problem({.kind = "servers_unreachable",
+                        .severity = critical,
+                        .title = "This agent reaches no working server of " + datacenter,
+                        .remedy = remedy_for(why)}));
+    if (own_.is_in_grace && found.back().severity() == critical)
+      found.back().set_severity(std::string(warning));
     found.back().set_since(own_.cut_off_since.count());
     return make_list(root_causes(std::move(found)), source);
   }

@@ -28,10 +28,13 @@ void ask(problem_monitor_actor::base& self, const caf::actor& whom, Request requ
             });
 }
 
-// What the agent lists if no server responds.
+// What the agent knows without the servers.
 struct own_view {
   problem_set problems;
   unix_time cut_off_since;
+  bool is_reported = false;       // the leader has accepted the last report
+  bool is_in_grace = false;       // a start or an election may explain a failure
+  bool knows_live_server = true;  // in gossip
 };
 
 // Fails only if the token is refused. `needs` lives as long as `self` handles responses.

@@ -11,6 +11,7 @@
 #include <caf/typed_event_based_actor.hpp>
 
 #include "actors/problems/agent_reports.hpp"
+#include "actors/problems/announcer.hpp"
 #include "actors/problems/cluster_rules.hpp"
 #include "actors/problems/list_actor.hpp"
 #include "actors/problems/list_request.hpp"
@@ -28,6 +29,7 @@ namespace {
 
 constexpr auto tick_interval = 1s;
 constexpr auto poll_interval = 2s;
+constexpr auto clock_skew_max = 1min;
 constexpr auto slow_poll_interval = 3s;
 constexpr auto interval_per_edge = 20ms;  // bounds the share of a core in a large mesh
 
@@ -67,8 +69,10 @@ class monitor_state {
 
   void on_tick() {
     self_->delayed_send(self_, tick_interval, m::ProblemTick{});
-    poll_own();
+    read_conditions();
     send_report();
+    if (!is_server() && unreported_since_)
+      poll_members();
     if (!is_server())
       return;
     follow_leadership();
@@ -97,43 +101,40 @@ class monitor_state {
     return is_first;
   }
 
-  void poll_own() {
-    const auto& node = needs_.node;
-    own_.set("conditions", condition_problems(current_conditions(), node), now());
-    if (auto& due = due_["load"]; now().steady >= due) {
-      due = now().steady + poll_interval;
-      own_.set("load", load_.judge(process_metrics().totals(), node, now().steady), now());
-      own_.set("certificates", certificate_problems(needs_.certificates(), node, now().wall),
-               now());
-    }
-    const auto keep = [this](const char* source, auto rule) {
-      return [this, source, rule](const auto& found) {
-        if (found)
-          return own_.set(source, rule(*found), now());
-        own_.fail(source,
-                  make_problem({"agent_unchecked", unknown,
-                                "Could not check the proxies on " + needs_.node,
-                                m::text_of(found.error()), needs_.node}),
-                  now());
-      };
-    };
-    poll<m::Problems>("proxies", poll_interval, needs_.proxies, m::ProxyProblemsQuery{},
-                      keep("proxies", [](const auto& found) {
-                        return problem_set(found.problems().begin(), found.problems().end());
-                      }));
-    poll<m::XdsStatus>(
-        "xds", poll_interval, needs_.xds, as_this_node<m::XdsStatusQuery>(),
-        keep("xds", [&node](const auto& found) { return xds_problems(found, node); }));
+  void read_conditions() {
+    own_.set("conditions", condition_problems(current_conditions(), needs_.node), now());
+    lasting_ = own_.lasting(now().steady);
+    auto certain = lasting_;
+    std::erase_if(certain, [](const auto& each) { return each.kind() == "service_lost"; });
+    log_changes(announced_, certain);
+    gauges_.set(certain);
+    announced_ = std::move(certain);
+  }
+
+  // The leader's clock was read while the request was in flight, however long that took.
+  void compare_clocks(unix_time sent, unix_time leader) {
+    const bool is_ahead = sent - leader > clock_skew_max;
+    if (leader == 0s || (!is_ahead && leader - now().wall <= clock_skew_max))
+      return clear_condition("clock_skew");
+    raise_condition(
+        {.kind = "clock_skew",
+         .title = fmt::format(
+             "The clock of {{node}} is {} min {} the leader's",
+             std::chrono::round<std::chrono::minutes>(std::chrono::abs(sent - leader)).count(),
+             is_ahead ? "ahead of" : "behind")},
+        until_cleared);
   }
 
   void send_report() {
     const std::string source = "the agents";
-    auto report = make_report(needs_.node, own_.lasting(now().steady));
+    auto report = make_report(needs_.node, lasting_);
     auto content = report.SerializeAsString();
     const auto interval = report_interval(needs_.pool_members());
     if (!is_server() && content == reported_ && now().steady < reported_at_ + interval)
       return;
-    const auto then = [this, source, content](const m::result<m::Problems>& all) {
+    const auto then = [this, source, content,
+                       sent = now().wall](const m::result<m::Problems>& all) {
+      is_reported_ = all.has_value();
       if (all || is_conclusive(all.error())) {
         reported_ = content;
         reported_at_ = now().steady;
@@ -143,6 +144,7 @@ class monitor_state {
       }
       if (!all)
         return fail(source, m::text_of(all.error()));
+      compare_clocks(sent, unix_time(all->now()));
       agents_.assign(all->problems().begin(), all->problems().end());
       std::erase_if(agents_, [&](const auto& each) { return each.node() == needs_.node; });
       cluster_.set(source, agents_, now());
@@ -160,6 +162,7 @@ class monitor_state {
     }
     reports_->receive(report, now().steady);
     m::Problems all;
+    all.set_now(unix_now_ns());
     if (own_work(report.context(), needs_.datacenter)) {
       for (auto& each : reports_->all())
         *all.add_problems() = std::move(each);
@@ -176,7 +179,7 @@ class monitor_state {
 
   void fail(const std::string& source, const std::string& why) {
     auto notice = unchecked(source, why);
-    notice.add_caused_by(id_of("unchecked", leader_sources));
+    notice.add_caused_by(problem_id("unchecked", leader_sources));
     cluster_.fail(source, std::move(notice), now());
   }
 
@@ -223,6 +226,10 @@ class monitor_state {
                           traffic_edges_ = found.edges_size();
                           return traffic_problems(found);
                         });
+    poll_members();
+  }
+
+  void poll_members() {
     poll<m::Members>("members", report_interval(needs_.pool_members()) / 4, needs_.pool,
                      as_this_node<m::MembersQuery>(), [this](const auto& members) {
                        if (members)
@@ -234,8 +241,13 @@ class monitor_state {
     if (reports_)
       reports_->review(members, now().steady);
     departed_servers_.clear();
+    knows_live_server_ = false;
     for (const auto& each : members.members()) {
-      if (each.status() != m::Member::ALIVE && m::tag_of(each, "role") == "consul")
+      if (m::tag_of(each, "role") != "consul")
+        continue;
+      if (each.status() == m::Member::ALIVE)
+        knows_live_server_ = true;
+      else
         departed_servers_.push_back(each.name());
     }
   }
@@ -266,15 +278,21 @@ class monitor_state {
     if (!std::exchange(has_news_, false))
       return;
     m::Problems all;
-    for (const auto* sources : {&cluster_, &own_}) {
-      for (auto& each : sources->lasting(now().steady))
-        *all.add_problems() = std::move(each);
-    }
+    for (auto& each : cluster_.lasting(now().steady))
+      *all.add_problems() = std::move(each);
+    all.mutable_problems()->Add(lasting_.begin(), lasting_.end());
     self_->send(list_, std::move(all));
   }
 
   own_view agent_view() const {
-    return {own_.lasting(now().steady), unreported_since_.value_or(now().wall)};
+    const auto cut_off_since = unreported_since_.value_or(now().wall);
+    const auto grace = find_kind("no_leader")->grace;
+    return {.problems = announced_,
+            .cut_off_since = cut_off_since,
+            .is_reported = is_reported_,
+            .is_in_grace = now().steady - started_ < grace ||
+                           (is_server() && now().wall - cut_off_since < grace - request_timeout),
+            .knows_live_server = knows_live_server_};
   }
 
   pointer self_;
@@ -284,7 +302,12 @@ class monitor_state {
   problem_sources own_;
   problem_sources cluster_;
   bool has_news_ = true;
-  load_rules load_;
+  problem_set lasting_;    // of own_
+  problem_set announced_;  // the same, without those that the servers must confirm
+  problem_gauges gauges_{own_conditions, "dns"};
+  steady_time started_ = now().steady;
+  bool is_reported_ = false;
+  bool knows_live_server_ = true;
   int traffic_edges_ = 0;
   std::string reported_;
   steady_time reported_at_;

@@ -1,4 +1,4 @@
-// Polls an agent's sources of problems, and reports its own to the leader.
+// Reports an agent's conditions to the leader. On a server, it also polls the cluster's state.
 #pragma once
 
 #include <cstddef>
@@ -21,10 +21,8 @@ struct monitor_needs {
   access_rules access;
   caf::actor router;
   caf::actor pool;  // the LAN's gossip_member
-  caf::actor proxies;
-  caf::actor xds;
+
   std::function<std::size_t()> pool_members;
-  std::function<std::vector<validity>()> certificates;
 
   // Of a server. Both outlive the actor.
   const storage::environment* state = nullptr;

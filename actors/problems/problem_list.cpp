@@ -46,15 +46,22 @@ void problem_sources::set(const std::string& source, problem_set found, moment n
   for (auto& problem : found) {
     std::pair key{problem.id(), problem.node()};
     auto listed_from = now.steady;
+    const auto* of = find_kind(problem.kind());
+    auto critical_from = now.steady + (of == nullptr ? 0s : of->grace);
     if (const auto known = before.find(key); known != before.end()) {
       problem.set_since(known->second.problem.since());
       listed_from = known->second.listed_from;
+      critical_from = known->second.critical_from;
     } else if (problem.since() == 0) {
       problem.set_since(now.wall.count());
-      if (const auto* of = find_kind(problem.kind()))
+      if (of != nullptr)
         listed_from += of->delay;
     }
-    current.try_emplace(std::move(key), entry{std::move(problem), listed_from});
+    const auto twin = current.find(key);
+    if (twin == current.end() ||
+        rank_of(problem.severity()) < rank_of(twin->second.problem.severity()))
+      current.insert_or_assign(std::move(key),
+                               entry{std::move(problem), listed_from, critical_from});
   }
 }
 
@@ -71,8 +78,11 @@ problem_set problem_sources::lasting(steady_time now) const {
   problem_set all;
   for (const auto& [name, found] : sources_) {
     for (const auto& [key, each] : found) {
-      if (each.listed_from <= now)
-        all.push_back(each.problem);
+      if (now < each.listed_from)
+        continue;
+      all.push_back(each.problem);
+      if (now < each.critical_from && each.problem.severity() == critical)
+        all.back().set_severity(std::string(warning));
     }
   }
   return all;
@@ -137,6 +147,7 @@ m::ProblemList make_list(problem_set causes, const m::ProblemSource& source) {
     if (const auto* of = find_kind(problem.kind())) {
       if (problem.next_step().empty())
         problem.set_next_step(next_step_of(*of, problem));
+      problem.set_manual(manual_page_in(problem.next_step()));
       if (problem.impact().empty())
         problem.set_impact(std::string(of->impact));
     }

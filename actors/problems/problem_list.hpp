@@ -24,13 +24,14 @@ class problem_sources {
   // Keeps the source's last result beside `notice`, because a failed lookup ends no problem.
   void fail(const std::string& source, m::Problem notice, moment now);
   void remove(const std::string& source) { sources_.erase(source); }
-  // Those that have outlasted their kind's delay.
+  // Those that have outlasted their kind's delay. Within its grace, none is critical.
   problem_set lasting(steady_time now) const;
 
  private:
   struct entry {
     m::Problem problem;
     steady_time listed_from;
+    steady_time critical_from;
   };
   using entries = std::map<std::pair<std::string, std::string>, entry>;  // by ID and node
 

@@ -125,6 +125,7 @@ void proxy_config_core::set_local(const m::LocalProxies& changes) {
   };
   for (const auto& proxy_id : changes.removed()) {
     local_.erase(proxy_id);
+    followed_.erase(proxy_id);
     note(proxy_id, true);
   }
   for (const auto& changed : changes.changed()) {
@@ -162,6 +163,12 @@ void proxy_config_core::ask(config_query query, time_point now) {
   const auto id = known->second;
   auto& entry = proxies_.at(id);
   unused_.erase({entry.expires, id});
+  if (query.is_running || !query.version.empty()) {
+    entry.is_followed = true;
+    entry.lacks_transparent = query.lacks_transparent;
+    if (local_.contains(entry.proxy_id))
+      followed_.insert(entry.proxy_id);
+  }
   const auto deadline = entry.has_config_for(query.is_running)
                             ? query.deadline
                             : std::min(query.deadline, now + incomplete_wait);
@@ -173,23 +180,49 @@ void proxy_config_core::ask(config_query query, time_point now) {
     respond(query.id, now);
 }
 
-m::Problems proxy_config_core::problems(time_point now) const {
-  constexpr std::chrono::seconds between_queries{3};
-  m::Problems found;
+std::optional<proxy_config_core::running_proxy> proxy_config_core::find_running(
+    const std::string& proxy_id, time_point now) const {
+  if (!followed_.contains(proxy_id))
+    return std::nullopt;
+  running_proxy found;
+  const auto prefix = sized(proxy_id);
+  for (auto at = by_key_.lower_bound(prefix); at != by_key_.end() && at->first.starts_with(prefix);
+       ++at) {
+    // One that waits wins over its predecessor with another token.
+    const auto& entry = proxies_.at(at->second);
+    if (entry.is_followed && entry.is_polled(now) && (!found.config || !entry.waiters.empty()))
+      found = {entry.config, entry.token, entry.lacks_transparent};
+  }
+  return found;
+}
+
+std::vector<condition> proxy_config_core::conditions(time_point now,
+                                                     std::chrono::nanoseconds unix_now) const {
+  std::vector<condition> found;
+  auto silent = followed_;
   for (const auto& [id, entry] : proxies_) {
     const auto* record = entry.record ? &*entry.record : find_local(entry.proxy_id);
     // Any reader can be a proxyless client of any name.
-    if (record == nullptr || m::is_proxyless(*record) ||
-        (entry.waiters.empty() && entry.expires + between_queries < now + linger))
+    if (record == nullptr || m::is_proxyless(*record) || !entry.is_polled(now))
       continue;
     const auto& service = identity_of(*record);
-    if (!entry.config) {
-      *found.add_problems() =
-          problems::unconfigured_proxy(record->id(), service, agent_.node, entry.missing.detail);
-      continue;
-    }
-    for (auto& each : problems::proxy_problems(*entry.config, service, agent_.node))
-      *found.add_problems() = std::move(each);
+    if (!entry.config)
+      found.push_back(problems::stale_proxy(record->id(), service, "gets no configuration",
+                                            entry.missing.detail));
+    else if (entry.is_followed || !entry.waiters.empty())
+      std::ranges::move(problems::proxy_conditions(*entry.config, service, unix_now),
+                        std::back_inserter(found));
+    if (entry.is_followed)
+      silent.erase(entry.proxy_id);
+  }
+  for (const auto& id : silent) {
+    const auto& service = identity_of(*find_local(id));
+    found.push_back(
+        problems::stale_proxy(id, service, "has stopped fetching its configuration",
+                              "It has exited, its token has ended, or it cannot reach its agent"));
+    found.back().caused_by = {problem_id("service_check", {}, service),
+                              problem_id("maintenance", agent_.node),
+                              problem_id("maintenance", agent_.node, service)};
   }
   return found;
 }

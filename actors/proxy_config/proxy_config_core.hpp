@@ -16,8 +16,8 @@
 #include "actors/proxy_config/config_builder.hpp"
 #include "actors/proxy_config/endpoint_log.hpp"
 #include "actors/proxy_config/watch_table.hpp"
+#include "actors/runtime/conditions.hpp"
 #include "messages/mesh/local_proxy.pb.h"
-#include "messages/problems/problems.pb.h"
 
 namespace troupe::actors::proxy_config {
 
@@ -34,6 +34,7 @@ struct config_query {
   time_point deadline;
   bool is_running = false;  // as in ProxyConfigQuery
   bool takes_patch = false;
+  bool lacks_transparent = false;
 };
 
 struct config_response {
@@ -77,8 +78,17 @@ class proxy_config_core {
   time_point next_deadline() const;
   std::vector<config_response> take_responses() { return std::exchange(responses_, {}); }
 
-  // Of the proxies that are running.
-  m::Problems problems(time_point now) const;
+  // Of the proxies that are running, or have stopped polling. `unix_now`: since 1970.
+  std::vector<condition> conditions(time_point now, std::chrono::nanoseconds unix_now) const;
+
+  struct running_proxy {
+    config_ptr config;  // null: it has stopped polling, or gets none
+    std::string token = {};
+    bool lacks_transparent = false;
+  };
+  // Unset: that local proxy has never followed its configuration.
+  std::optional<running_proxy> find_running(const std::string& proxy_id, time_point now) const;
+  bool has_local() const { return !local_.empty(); }
   std::size_t proxies() const { return proxies_.size(); }
   std::uint64_t builds() const { return builds_; }
 
@@ -99,6 +109,13 @@ class proxy_config_core {
     std::optional<time_point> held_until;  // see datacenters_wait
     time_point expires;                    // without waiters
 
+    bool is_followed = false;  // rather than read once
+    bool lacks_transparent = false;
+
+    bool is_polled(time_point now) const {
+      constexpr std::chrono::seconds between_queries{3};
+      return !waiters.empty() || now + linger <= expires + between_queries;
+    }
     bool has_config_for(bool is_running) const {
       return config && (is_running || config->awaited().empty());
     }
@@ -133,6 +150,7 @@ class proxy_config_core {
   time_point agent_outdated_since_ = time_point::max();
   watch_table watches_;
   std::unordered_map<std::string, m::LocalProxy> local_;
+  std::set<std::string> followed_;  // of local_, at some time
   std::unordered_map<subscriber_id, proxy> proxies_;
   std::map<std::string, subscriber_id> by_key_;  // those of one proxy ID are adjacent
   std::unordered_map<query_id, waiter> waiters_;

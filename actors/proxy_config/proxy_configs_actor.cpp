@@ -27,6 +27,7 @@
 #include "actors/runtime/errors.hpp"
 #include "actors/runtime/io_actor.hpp"
 #include "actors/runtime/next_tick.hpp"
+#include "actors/runtime/outside.hpp"
 #include "actors/runtime/own_request.hpp"
 #include "actors/runtime/query_time.hpp"
 #include "actors/runtime/received_list.hpp"
@@ -42,6 +43,7 @@ namespace {
 
 // A timer cannot be cancelled, so none is long.
 constexpr std::chrono::seconds timer_max{1};
+constexpr std::chrono::seconds conditions_interval{2};
 
 // The part of the leaf keeper's interface that only this actor uses.
 using ingress_leaves =
@@ -142,6 +144,17 @@ m::ProxyUpdate update_since(const std::string& version, const m::ProxyConfig& co
   return update;
 }
 
+// Also drops what another token may not read, and a diagnosis does not need.
+void remove_secrets(m::ProxyConfig& config) {
+  config.mutable_leaf()->clear_private_key_pem();
+  config.clear_ingress_leaf();
+  config.clear_api_gateway();
+  for (auto& each : *config.mutable_terminated()) {
+    each.clear_leaf();
+    each.clear_intentions();
+  }
+}
+
 class proxy_configs final : public io_actor<proxy_configs_actor> {
  public:
   proxy_configs(caf::actor_config& config, io_thread& thread, proxy_configs_needs needs)
@@ -161,8 +174,7 @@ class proxy_configs final : public io_actor<proxy_configs_actor> {
         // From the xDS streams.
         [this](m::ProxyUpdateQuery& query) { return on_update_query(query); },
         [this](const m::CancelQuery& cancel) { on_cancel(cancel.ticket()); },
-        // From the problem monitor.
-        [this](const m::ProxyProblemsQuery&) { return core_.problems(now()); },
+
         // From the local registry.
         [this](const m::LocalProxies& changes) {
           core_.set_local(changes);
@@ -185,6 +197,8 @@ class proxy_configs final : public io_actor<proxy_configs_actor> {
                  caf::typed_response_promise<m::ProxyUpdate>>
         to;
     std::string patchable_version = {};  // empty: the whole configuration is wanted
+    std::string inspected = {};          // as in ProxyConfig
+    bool runs_transparent = false;
 
     void deliver(const caf::error& why) {
       std::visit([&why](auto& each) { each.deliver(why); }, to);
@@ -201,6 +215,11 @@ class proxy_configs final : public io_actor<proxy_configs_actor> {
         reply.mutable_config()->set_version(config.version());
       } else {
         *reply.mutable_config() = config;
+      }
+      if (!inspected.empty()) {
+        remove_secrets(*reply.mutable_config());
+        reply.mutable_config()->set_inspected(inspected);
+        reply.mutable_config()->set_runs_transparent(runs_transparent);
       }
       if (config.has_outdated_since())
         reply.mutable_config()->set_age(now.time_since_epoch().count() - config.outdated_since());
@@ -270,12 +289,42 @@ class proxy_configs final : public io_actor<proxy_configs_actor> {
     return allowed ? allowed : unless_outage(allowed.error());
   }
 
+  // The proxy's token may read more than the caller's.
+  bool may_inspect(const m::RequestContext& caller,
+                   const proxy_config_core::running_proxy& proxy) const {
+    if (!needs_.access || !needs_.access->enabled() || caller.token() == proxy.token)
+      return true;
+    const auto who = needs_.access->find(caller);
+    const auto& record = proxy.config->service();
+    return who && (*who)->may.allow_under(resource::service, {}, access::read) &&
+           (*who)->may.allow_under(resource::node, {}, access::read) &&
+           (*who)->may.allow(resource::intention, identity_of(record), access::read) &&
+           (record.kind() == "connect-proxy" ||
+            (*who)->may.allow(resource::mesh, {}, access::read));
+  }
+
+  // False: the configuration must be computed for the caller instead.
+  bool inspect(const m::ProxyConfigQuery& query, promise& response) {
+    const auto running = core_.find_running(query.proxy_id(), now());
+    if (!running || !running->config || !may_inspect(query.context(), *running)) {
+      response.inspected = !running ? "absent" : running->config ? "hidden" : "disconnected";
+      return false;
+    }
+    response.inspected = "running";
+    response.runs_transparent =
+        !running->lacks_transparent && running->config->service().proxy().mode() == "transparent";
+    response.deliver(*running->config, std::nullopt, now());
+    return true;
+  }
+
   void admit(m::ProxyConfigQuery& query, const m::NodeService& proxy, promise& response) {
     const auto& caller = query.context();
     if (const auto allowed = may_act_for(caller, proxy); !allowed) {
       response.deliver(to_caf(allowed.error()));
       return;
     }
+    if (query.inspects() && inspect(query, response))
+      return;
     const auto id = ++last_id_;
     open_[id] = {response, caller};
     if (caller.ticket() != 0)
@@ -289,7 +338,8 @@ class proxy_configs final : public io_actor<proxy_configs_actor> {
                .version = query.hash(),
                .deadline = now() + until_expiry(needs_.access, caller, wait),
                .is_running = query.running(),
-               .takes_patch = query.takes_patch()},
+               .takes_patch = query.takes_patch(),
+               .lacks_transparent = query.lacks_transparent()},
               now());
     carry_out();
   }
@@ -317,6 +367,11 @@ class proxy_configs final : public io_actor<proxy_configs_actor> {
       builds_.add(static_cast<double>(core_.builds() - before));
     proxies_.set(static_cast<double>(core_.proxies()));
     watches_.set(static_cast<double>(core_.watches().size()));
+    if (now() >= conditions_due_) {
+      conditions_due_ = now() + conditions_interval;
+      conditions_ =
+          hold_conditions(core_.conditions(now(), std::chrono::nanoseconds(unix_now_ns())));
+    }
     carry_out();
   }
 
@@ -354,7 +409,9 @@ class proxy_configs final : public io_actor<proxy_configs_actor> {
     auto self = caf::actor_cast<proxy_configs_actor>(this);
     if (core_.has_work() && !std::exchange(is_run_queued_, true))
       caf::anon_send(self, m::ProxyConfigTick{});
-    const auto next = core_.next_deadline();
+    const auto next =
+        std::min(core_.next_deadline(),
+                 conditions_ || core_.has_local() ? conditions_due_ : time_point::max());
     const auto due = std::min(next, now() + timer_max);
     if (next == time_point::max() || due >= armed_for_)
       return;
@@ -419,6 +476,8 @@ class proxy_configs final : public io_actor<proxy_configs_actor> {
   std::unordered_map<query_id, open_query> open_;
   std::unordered_map<std::uint64_t, query_id> by_ticket_;
   query_id last_id_ = 0;
+  held_conditions conditions_;
+  time_point conditions_due_;
   bool is_run_queued_ = false;
   time_point armed_for_ = time_point::max();
   counter_metric& builds_ = process_metrics().counter(

@@ -66,7 +66,8 @@ class watch_table {
 
  private:
   struct watch : follower<watch_response> {
-    watch() : follower({.retry = {retry_min / 2, retry_max / 2}}) {}
+    // Failures become conditions of the proxy.
+    watch() : follower({.retry = {retry_min / 2, retry_max / 2}, .task = std::nullopt}) {}
 
     std::string key;
     watch_request request;

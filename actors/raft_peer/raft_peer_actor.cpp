@@ -12,6 +12,7 @@
 #include <caf/typed_event_based_actor.hpp>
 
 #include "actors/raft_peer/catch_up_log.hpp"
+#include "actors/runtime/conditions.hpp"
 #include "actors/runtime/fatal.hpp"
 #include "actors/runtime/next_tick.hpp"
 #include "actors/runtime/outside.hpp"
@@ -403,9 +404,20 @@ void raft_peer_state::measure_commits(messages::log_index from, messages::log_in
     metrics_->commit_time.add(at - each->appended);
 }
 
+void raft_peer_state::raise_slow_disk(nanoseconds wait) {
+  raise_condition({.kind = "slow_disk",
+                   .title = "The disk of server {node} is slow",
+                   .cause = wait > std::chrono::seconds{1} ? "A write has taken more than 1 s"
+                                                           : "Writes take more than 250 ms"},
+                  std::chrono::seconds{10});
+}
+
 void raft_peer_state::measure_write(int entries, nanoseconds time) {
   if (entries == 0)
     return;
+  const bool is_slow = time > std::chrono::milliseconds{250};
+  if (std::exchange(was_write_slow_, is_slow) && is_slow)
+    raise_slow_disk(time);
   if (published_.role == role_name::leader) {
     metrics_->log_write_time.add(time);
     metrics_->log_write_entries.set(entries);
@@ -467,6 +479,8 @@ void raft_peer_state::measure_storage() {
   const auto wait = std::max(write_wait, applying_ ? at - applying_since_ : nanoseconds{0});
   const auto wait_ms = wait / std::chrono::milliseconds{1};
   metrics_->storage_wait.set(static_cast<double>(wait_ms));
+  if (wait > std::chrono::seconds{1})
+    raise_slow_disk(wait);
   // It begins with one overdue operation, and ends only once the backlog is gone too. So a disk
   // that is steadily slow keeps one verdict.
   constexpr auto limit = messages::limits::outdated_after;

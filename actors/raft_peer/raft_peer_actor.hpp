@@ -185,6 +185,7 @@ struct raft_peer_state {
   void measure_role(const raft_status& status);
   void measure_contact(time_point at);
   void measure_storage();
+  static void raise_slow_disk(nanoseconds wait);
   void measure_timeout(role_name before_tick);
   void update_gauges();
   void tell_subscribers(const raft_status& status);
@@ -206,6 +207,7 @@ struct raft_peer_state {
   std::optional<raft_output> next_write_;
   bool applying_ = false;
   time_point applying_since_;
+  bool was_write_slow_ = false;
   bool is_storage_stalled_ = false;
   messages::log_index applied_;
   messages::log_index committed_;  // to be applied

@@ -8,6 +8,7 @@
 #include <caf/typed_event_based_actor.hpp>
 
 #include "actors/raft_peer/raft_peer_actor.hpp"
+#include "actors/runtime/conditions.hpp"
 #include "actors/runtime/errors.hpp"
 #include "actors/runtime/seen_state.hpp"
 #include "actors/telemetry/log.hpp"
@@ -61,6 +62,14 @@ void raft_peer_state::reject(const m::RaftMessage& message, const std::string& w
   constexpr auto log_interval = std::chrono::minutes{1};
   constexpr std::size_t senders_max = 64;
   rejected_messages_->add();
+  raise_condition(
+      {.kind = "raft_rejected",
+       .title = "Server {node} rejects Raft messages",
+       .cause = "From server " + message.from() + ": " + why,
+       .caused_by = {problem_id("cluster_conflict",
+                                m::history_text({message.cluster_id(), message.generation()})),
+                     problem_id("diverged_servers")}},
+      std::chrono::seconds{8});
   const auto at = now();
   std::erase_if(rejections_logged_,
                 [&](const auto& one) { return at - one.second >= log_interval; });

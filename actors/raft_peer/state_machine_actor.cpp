@@ -8,6 +8,7 @@
 #include <caf/stateful_actor.hpp>
 #include <caf/typed_event_based_actor.hpp>
 
+#include "actors/runtime/conditions.hpp"
 #include "actors/runtime/errors.hpp"
 #include "actors/runtime/exceptions.hpp"
 #include "actors/runtime/failed_sync.hpp"
@@ -287,12 +288,17 @@ void state_machine_state::take_snapshot() {
             snapshot_under_way_ = false;
             snapshot_index_ = std::max(snapshot_index_, applied);
             snapshot_time_->add(self_->clock().now() - *snapshot_begun_);
+            clear_condition("raft_snapshot");
           },
           // A full disk, say: the log keeps all that a snapshot would have let it forget, so the
           // next interval's attempt is soon enough.
           [this](const caf::error& why) {
             snapshot_under_way_ = false;
             snapshots_failed_->add();
+            raise_condition({.kind = "raft_snapshot",
+                             .title = "Server {node} cannot write Raft snapshots",
+                             .cause = text_of(why)},
+                            until_cleared);
             log::warn("raft: failed to take a snapshot, so the log keeps growing: {}",
                       text_of(why));
           });

@@ -5,6 +5,8 @@
 #include <chrono>
 #include <cstdint>
 
+#include "actors/runtime/failure_streak.hpp"
+
 namespace troupe::actors {
 
 struct backoff {
@@ -12,8 +14,17 @@ struct backoff {
   std::chrono::nanoseconds longest;  // without the jitter
   int jitter_percent = 100;          // up to this much is added
 
+  // Also records the failure, so that a task that keeps failing becomes a condition.
+  std::chrono::nanoseconds delay(failure_streak& failures, std::string_view task,
+                                 const messages::failure& why, std::uint64_t random) const {
+    const auto pause = unreported_delay(failures.count(), random);
+    failures.on_failure(task, why, pause);
+    return pause;
+  }
+
+  // For failures that are a caller's, or are reported elsewhere.
   // `earlier`: the consecutive failures before this one.
-  constexpr std::chrono::nanoseconds delay(int earlier, std::uint64_t random) const {
+  constexpr std::chrono::nanoseconds unreported_delay(int earlier, std::uint64_t random) const {
     auto base = first;
     for (; earlier > 0 && base > base.zero() && base < longest; --earlier)
       base *= 2;

@@ -1,12 +1,12 @@
 #include "actors/runtime/conditions.hpp"
 
+#include <list>
 #include <map>
 #include <mutex>
-#include <utility>
+
+#include <fmt/core.h>
 
 #include "actors/runtime/elapsed_clock.hpp"
-#include "actors/telemetry/log.hpp"
-#include "messages/catalog/timeline.hpp"
 
 namespace troupe::actors {
 
@@ -16,37 +16,58 @@ constexpr std::size_t conditions_per_kind_max = 16;  // other nodes choose some 
 
 struct condition_table {
   struct row {
-    condition what;
+    std::vector<condition> what;
     elapsed_clock::time_point until;
   };
   std::mutex mutex;
-  std::map<std::string_view, std::map<std::string, row>> by_kind;
+  std::map<std::string_view, std::map<std::string, row>> raised;  // by kind and subject
+  std::list<row> held;
 };
 
+// Never destroyed: static objects hold conditions too.
 condition_table& process_conditions() {
-  static condition_table table;
-  return table;
+  static auto* const table = new condition_table;
+  return *table;
 }
 
 }  // namespace
 
+std::string problem_id(std::string_view kind, std::string_view subject, std::string_view service) {
+  return fmt::format("{}/{}/{}", kind, service, subject);
+}
+
+std::vector<std::string> server_outages() {
+  return {problem_id("no_leader"), problem_id("servers_unreachable")};
+}
+
 void raise_condition(condition raised, std::chrono::milliseconds lifetime) {
   auto& table = process_conditions();
   const std::lock_guard lock(table.mutex);
-  auto& rows = table.by_kind[raised.kind];
+  auto& rows = table.raised[raised.kind.name];
   if (rows.size() >= conditions_per_kind_max && !rows.contains(raised.subject))
     return;
-  const auto [found, is_new] = rows.try_emplace(raised.subject);
-  if (is_new)
-    log::warn("agent: {}: {}", raised.kind,
-              messages::in_one_line(raised.title + ". " + raised.detail));
-  found->second = {std::move(raised), elapsed_clock::now() + lifetime};
+  auto& row = rows[raised.subject];
+  row = {{std::move(raised)}, elapsed_clock::now() + lifetime};
 }
 
-void clear_condition(std::string_view kind, const std::string& subject) {
+void clear_condition(condition_kind kind, const std::string& subject) {
   auto& table = process_conditions();
   const std::lock_guard lock(table.mutex);
-  table.by_kind[kind].erase(subject);
+  table.raised[kind.name].erase(subject);
+}
+
+held_conditions hold_conditions(std::vector<condition> held, std::chrono::milliseconds lifetime) {
+  if (held.empty())
+    return nullptr;
+  auto& table = process_conditions();
+  std::unique_lock lock(table.mutex);
+  const auto row =
+      table.held.insert(table.held.end(), {std::move(held), elapsed_clock::now() + lifetime});
+  lock.unlock();
+  return {&*row, [&table, row](const void*) {
+            const std::lock_guard releasing(table.mutex);
+            table.held.erase(row);
+          }};
 }
 
 std::vector<condition> current_conditions() {
@@ -54,10 +75,14 @@ std::vector<condition> current_conditions() {
   const std::lock_guard lock(table.mutex);
   const auto now = elapsed_clock::now();
   std::vector<condition> all;
-  for (auto& [kind, rows] : table.by_kind) {
+  for (auto& [kind, rows] : table.raised) {
     std::erase_if(rows, [&](const auto& each) { return each.second.until <= now; });
     for (const auto& [subject, row] : rows)
-      all.push_back(row.what);
+      all.push_back(row.what.front());
+  }
+  for (const auto& row : table.held) {
+    if (now < row.until)
+      all.insert(all.end(), row.what.begin(), row.what.end());
   }
   return all;
 }

@@ -1,24 +1,89 @@
-// Problems that an actor knows of itself. The problem monitor lists them. Thread-safe.
+// Problems that an actor knows of itself. The problem monitor lists, logs and counts each one once
+// it has outlasted its kind's delay. Thread-safe.
 #pragma once
 
+#include <algorithm>
 #include <chrono>
+#include <cstdlib>
+#include <memory>
 #include <string>
 #include <string_view>
 #include <vector>
 
 namespace troupe::actors {
 
-struct condition {
-  std::string_view kind;  // a literal; see actors/problems/kinds.cpp
-  std::string subject;
-  std::string title;
-  std::string detail = {};
-  bool is_critical = true;
+// Each has a row in actors/problems/kinds.cpp.
+inline constexpr std::string_view condition_kinds[] = {"audit_log",
+                                                       "certificate",
+                                                       "clock_skew",
+                                                       "cluster_conflict",
+                                                       "cluster_refused",
+                                                       "damaged_data",
+                                                       "disk_full",
+                                                       "disk_low",
+                                                       "disk_write",
+                                                       "diverged_servers",
+                                                       "dns",
+                                                       "external_checker",
+                                                       "file_descriptors",
+                                                       "gossip",
+                                                       "incomplete_logs",
+                                                       "node_conflict",
+                                                       "proxy_rejected",
+                                                       "proxy_stale",
+                                                       "raft_rejected",
+                                                       "raft_snapshot",
+                                                       "registration",
+                                                       "reload",
+                                                       "rollback",
+                                                       "rpc",
+                                                       "service_lost",
+                                                       "shedding",
+                                                       "slow_disk",
+                                                       "state_behind",
+                                                       "state_diverged",
+                                                       "task",
+                                                       "upstream"};
+
+// Any other name does not compile.
+struct condition_kind {
+  consteval condition_kind(const char* literal) : name(literal) {
+    if (std::ranges::count(condition_kinds, name) == 0)
+      std::abort();
+  }
+  std::string_view name;
 };
 
-// It is logged when it begins, and ends unless it is raised again within `lifetime`.
+struct condition {
+  condition_kind kind;
+  std::string subject = {};
+  std::string title;  // "{node}" stands for this agent's name
+  std::string cause = {};
+  bool is_critical = false;
+  std::string_view remedy = {};  // a literal that names one in kinds.cpp; empty: the kind's
+  std::string argument = {};     // of the remedy's command; empty: the subject
+  std::string service = {};
+  std::vector<std::string> caused_by = {};  // IDs of the problems that would explain it
+};
+
+// A problem's ID has no node, so that the same problem on many nodes is listed once.
+std::string problem_id(std::string_view kind, std::string_view subject = {},
+                       std::string_view service = {});
+// For `caused_by`: whatever needs the servers fails during these.
+std::vector<std::string> server_outages();
+
+inline constexpr std::chrono::hours until_cleared{24 * 365 * 100};
+
+// For an event. It ends unless it is raised again, with the same kind and subject, within
+// `lifetime`.
 void raise_condition(condition raised, std::chrono::milliseconds lifetime);
-void clear_condition(std::string_view kind, const std::string& subject);
+void clear_condition(condition_kind kind, const std::string& subject = {});
+
+// For a state. They end when the result is replaced or destroyed, or after `lifetime`.
+using held_conditions = std::shared_ptr<const void>;
+[[nodiscard]] held_conditions hold_conditions(std::vector<condition> held,
+                                              std::chrono::milliseconds lifetime = until_cleared);
+
 std::vector<condition> current_conditions();
 
 }  // namespace troupe::actors

@@ -18,10 +18,14 @@ messages::result<T> exit_if_sync_failed(messages::result<T> outcome) {
   return outcome;
 }
 
+// Returns `outcome`. A failure is a condition, until a write to the same folder succeeds.
+messages::result<void> report_write(const std::filesystem::path& file,
+                                    messages::result<void> outcome);
+
 // For the files of a running agent.
 inline messages::result<void> persist_file(const std::filesystem::path& file,
                                            std::string_view content) {
-  return exit_if_sync_failed(storage::write_durably(file, content));
+  return report_write(file, exit_if_sync_failed(storage::write_durably(file, content)));
 }
 
 }  // namespace troupe::actors

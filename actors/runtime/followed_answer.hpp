@@ -66,9 +66,10 @@ class followed_answer {
   request_cache_actor cache_;
   Request request_;
   std::function<void()> tell_;
-  // The router paces these requests during an outage.
+  // The router paces these requests during an outage. An alias check shows its failures itself.
   follower<answer> follower_{{.retry = {std::chrono::seconds{1}, std::chrono::seconds{48}, 25},
-                              .outage_delay = std::chrono::seconds{1}}};
+                              .outage_delay = std::chrono::seconds{1},
+                              .task = std::nullopt}};
   std::string why_;
 };
 

@@ -21,6 +21,8 @@ struct follower_policy {
   backoff retry = {std::chrono::milliseconds{500}, std::chrono::seconds{2}};
   // In place of the backoff while no server responds, where the end of that must show at once.
   std::optional<std::chrono::nanoseconds> outage_delay = {};
+  // Names it in the condition for repeated failures. Unset: the owner reports them itself.
+  std::optional<std::string_view> task = "A background query";
 };
 
 // Without a Value, the owner keeps what it needs of each response.
@@ -52,6 +54,7 @@ class follower {
     value_ = std::move(value);
     failure_.reset();
     failures_ = backoffs_ = 0;
+    streak_.on_success();
   }
 
   void on_failure(messages::failure why, time_point now) {
@@ -65,8 +68,10 @@ class follower {
       backoffs_ = 0;
       due_ = now + *policy_.outage_delay;
     } else {
-      due_ = now + policy_.retry.delay(backoffs_++, random);
+      due_ = now + policy_.retry.unreported_delay(backoffs_++, random);
     }
+    if (policy_.task)
+      streak_.on_failure(*policy_.task, *failure_, due_ - now);
   }
 
   // Ends the backoff: the cause of the failure may be gone.
@@ -103,6 +108,7 @@ class follower {
   time_point due_ = time_point::min();
   int failures_ = 0;
   int backoffs_ = 0;
+  failure_streak streak_;
 };
 
 }  // namespace troupe::actors

@@ -336,6 +336,8 @@ void dns_lane::release(row_search& search, const m::result<shared_findings>& row
     const asker who{*each.path, each.from, each.over_tcp};
     resume(each);
     began_ = search.began;
+    if (&each == &questions.front())
+      note_outcome(rows);
     std::size_t bytes = 0;
     const bool is_others = rows && asked_.kind == asked_kind::reverse &&
                            (*rows)->pointers.empty() && settings_.recurses();
@@ -354,6 +356,16 @@ void dns_lane::release(row_search& search, const m::result<shared_findings>& row
   }
   for (const auto& each : std::exchange(search.targets, {}))
     on_target(each, rows);
+}
+
+void dns_lane::note_outcome(const m::result<shared_findings>& rows) {
+  if (!token_.empty() || !asked_.peer.empty() ||
+      (!asked_.datacenter.empty() && asked_.datacenter != settings_.datacenter))
+    return;
+  if (rows)
+    health_.on_rows(asked_, (*rows)->is_empty(), now());
+  else
+    health_.on_failure(asked_, rows.error(), settings_, now());
 }
 
 void dns_lane::count() {
@@ -498,6 +510,7 @@ void dns_lane::sweep(time_point at) {
   if (needs_.fallback)
     needs_.fallback->review(settings_, known_cluster(settings_));
   unix_time_s_ = unix_time_s();
+  health_.review_token(needs_.access, settings_, at);
   kept_.sweep(at);
   std::vector<std::uint64_t> late_answers;
   for (const auto& [answer, waiting] : pending_)

@@ -25,6 +25,7 @@
 #include "actors/telemetry/metrics.hpp"
 #include "gateway/dns/answer.hpp"
 #include "gateway/dns/client_rate.hpp"
+#include "gateway/dns/dns_actor_health.hpp"
 #include "gateway/dns/entry.hpp"
 #include "gateway/dns/kept_findings.hpp"
 #include "gateway/dns/recursion.hpp"
@@ -43,6 +44,7 @@ struct dns_needs {
   actors::metrics_registry* metrics = &actors::process_metrics();
   // Null on a server, which has the catalog. Only there do callers bring their own tokens.
   std::shared_ptr<stale_fallback> fallback{};
+  actors::access_rules access{};  // null: ACLs deny nothing
 };
 
 class dns_lane : public actors::io_actor<actors::dns_actor>, public dns_entry {
@@ -164,6 +166,7 @@ class dns_lane : public actors::io_actor<actors::dns_actor>, public dns_entry {
   void on_tick();
   static std::uint32_t unix_time_s();
   void count();
+  void note_outcome(const messages::result<shared_findings>& rows);
   time_point now() const { return system().clock().now(); }
 
   dns_settings settings_;
@@ -178,6 +181,7 @@ class dns_lane : public actors::io_actor<actors::dns_actor>, public dns_entry {
   const shared_findings nothing_ = std::make_shared<const findings>();
   std::unique_ptr<recursion> recursion_;  // null after on_exit()
   client_rate recursing_;
+  dns_health health_;
   // Each with the time that it took.
   actors::sample_metric& domain_queries_;
   actors::sample_metric& pointer_queries_;

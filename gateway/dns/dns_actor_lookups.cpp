@@ -412,6 +412,9 @@ bool dns_lane::on_list(const shared_lookup& sent, const findings& known, bool on
 }
 
 void dns_lane::on_rows(const lookup& sent, shared_findings rows, const m::QueryMeta& meta) {
+  if (meta.filtered() && rows->is_empty() && sent.what == wanted::instances &&
+      sent.token == settings_.token())
+    dns_health::on_hidden(now());
   const bool is_superseded =
       serves_stale() &&
       !needs_.fallback->record(without_client(sent.key), sent.epoch, result_of(sent, rows, meta));

@@ -11,6 +11,7 @@ import pytest
 
 from support.access import DENY, ROOT, ask, made, token_for
 from support.agent import wait_for
+from support.problems import problem
 from support.tokens import signed
 
 ANONYMOUS = "00000000-0000-0000-0000-000000000002"
@@ -191,6 +192,7 @@ def test_a_deleted_file_is_replaced_and_a_failure_is_counted(agents, tmp_path):
     path.parent.rename(tmp_path / "moved")
     wait_for(lambda: lost_lines(agent) > 0, seconds=25, what="the metric")
     wait_for(lambda: 'sink "main" is losing lines' in agent.log_text(), what="the error")
+    problem(agent, "audit_log", Severity="critical")
     path.parent.mkdir()
     agent.get("/v1/kv/after")
     wait_for(lambda: "/v1/kv/after" in path.read_text(), what="a new file")

@@ -102,6 +102,8 @@ def test_an_application_dials_a_virtual_name(pod, agents, envoys):
 
     address = wait_for(lambda: pod.network.run("dig", f"@{PEER}", "+short", "db.virtual.consul").strip(), what="the name")
     leads_to(db, pod.greeted, address, 5432)
+    findings = api(agent, "GET", "internal/ui/proxy-diagnosis/front-sidecar-proxy")
+    assert "Every setting has an effect" in [each["Text"] for each in findings], findings
     assert pod.greeted(virtual_ip(agent, "late"), 80) is None
     pod.logs("no upstream has this virtual IP")
     intentions(agent, "late", {"front": "allow"})

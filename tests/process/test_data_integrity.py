@@ -11,6 +11,7 @@ from support.agent import wait_for
 from support.command import command
 from support.datacenter import FAST_GOSSIP
 from support.ports import free_port
+from support.problems import problem
 from support.recovery import (
     cluster_id,
     metric,
@@ -171,6 +172,8 @@ def test_a_diverged_follower_and_then_a_diverged_leader_repair_themselves(agents
         wait_until_healthy(three.client)
         newest = three.client.get("/v1/timeline?kind=server&limit=1").json()[0]
         assert (newest["Node"], newest["Now"]) == (name, "diverged")
+        problem(three.client, "damaged_data")
+        wait_for(lambda: any("agent: state_diverged: " in each.log_text() for each in three.servers.values()), what="the condition")
     assert sum(metric(server, "storage.damaged_copies") for server in three.servers.values()) == 2
 
 
@@ -211,6 +214,8 @@ def test_a_bootstrap_server_bootstraps_once_and_is_rejected_after_a_wipe(agents,
     foreign = write_keys(first, ["foreign"])
     wait_for(lambda: "it belongs to cluster " + identity in first.log_text(), seconds=30, what="a rejection")
     assert metric(first, "raft.cluster.rejected") > 0
+    problem(second, "cluster_conflict", Severity="critical")
+    wait_for(lambda: "agent: raft_rejected: " in first.log_text(), seconds=30, what="the condition")
     wait_for(lambda: second.get("/v1/operator/autopilot/health").status == 429, seconds=30, what="an unhealthy cluster")
     assert identity in follow("One server of several", third, tmp_path, block=1)
     assert identity not in follow("One server of several", first, tmp_path, block=1)

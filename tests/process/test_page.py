@@ -57,7 +57,7 @@ def test_worst_impact_first_with_filters_sorting_and_search(agents, open_tab):
 
     tab.go("#/nodes?health=critical")
     lists(tab, "app-6")
-    tab.click("Now 2")
+    tab.click("Now 1")
     tab.shows("Latest changes")
     tab.fill("Search", "10.1.0.3")
     tab.shows("Search: 2")

@@ -98,7 +98,7 @@ def test_actions_go_to_the_selected_datacenter(agents, open_tab):
     remote[0].put(f"/v1/agent/join/{wan_address(local)}?wan=1")
     wait_for(lambda: '"web"' in local.get("/v1/health/service/web?dc=dc2").text, seconds=30, what="the other datacenter")
     for each in remote:
-        wait_for(lambda server=each: server.get("/v1/status/problems").json()["Counts"] == {"critical": 1}, seconds=30, what="one problem")
+        wait_for(lambda server=each: server.get("/v1/status/problems").json()["Counts"] == {"warning": 1}, seconds=30, what="one problem")
 
     tab = open_tab(local, "#/keys")
     for verb, summary in (("pass", "dc2: no problems"), ("fail", "dc2: 1 critical")):

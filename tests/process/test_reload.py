@@ -10,6 +10,7 @@ import time
 
 import pytest
 
+from support.problems import problem, without
 from support.agent import BINARY, wait_for
 
 
@@ -193,8 +194,10 @@ def test_a_snapshot_that_fails_is_said_and_tried_again(start):
              what="a line in the log")
     counted = node.agent.get("/v1/agent/metrics?format=prometheus").text
     assert float(re.search(r"^consul_raft_snapshot_failed (\S+)$", counted, re.M)[1]) >= 1
+    problem(node.agent, "raft_snapshot")
     (snapshots / "taken.tmp").rmdir()
     wait_for(lambda: write() and list(snapshots.glob("*.snapshot")), what="a snapshot")
+    without(node.agent, "raft_snapshot")
 
 
 class monitor:

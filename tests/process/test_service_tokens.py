@@ -104,14 +104,14 @@ def test_configured_services_use_their_token_or_the_agents_and_denials_are_repor
     wait_for(lambda: "blocked by ACLs: service=plain" in client.log_text(), what="the denial of a service that is in sync")
 
 
-def test_a_deleted_token_is_replaced_by_the_agents_only_for_removal(server, start_client):
+def test_a_deleted_token_is_replaced_by_the_agents_only_for_failure_and_removal(server, start_client):
     client, web = start_client({"agent": ROOT}), writer(server, "web")
     put(client, "agent/service/register", web, WEB)
     wait_for(lambda: "web" in services(server), what="the service")
     delete_token(server, web)
     put(client, "agent/check/fail/service:web", ROOT)
     wait_for(lambda: "Check registration blocked by ACLs: check=service:web" in client.log_text(), what="the denial")
-    assert checks(server)["service:web"] == "passing"
+    wait_for(lambda: checks(server)["service:web"] == "critical", what="the failure")
     put(server, "agent/service/deregister/web?node=n2", ROOT)
     wait_for(lambda: not services(server), what="the removal")
 

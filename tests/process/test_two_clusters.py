@@ -167,6 +167,9 @@ def test_the_operator_chooses_between_a_recovered_server_and_a_returning_majorit
         assert (server.data_dir / "damaged").exists() == ((server is recovered) == (kept == "majority"))
     wait_until_healthy(recovered)
     wait_for(lambda: read_keys(three.client, "stale") == keys[kept], 30, what="the client to follow")
+    problem(three.client, "damaged_data")
+    for server in three.servers.values():
+        shutil.rmtree(server.data_dir / "damaged", ignore_errors=True)
     all_clear(three.client)
 
 

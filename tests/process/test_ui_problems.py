@@ -34,8 +34,8 @@ def test_a_triple_failure_in_eight_tabs(agents, open_tab):
         tab.row("The peering with west is failing")
         assert "Nothing is wrong" not in tab.text()
     for tab in tabs:
-        tab.shows("Now 3")
-    tabs[3].shows("3 critical")
+        tab.shows("Now 2")
+    tabs[3].shows("2 critical, 1 with a warning")
     tabs[0].check_appearance("now-triple")
     tabs[0].click("Next step", within="Datacenter dc2")
     tabs[0].shows("check the WAN link")

@@ -170,6 +170,8 @@ def test_a_proxy_that_cannot_be_protected_loses_only_its_inbound_listener(agents
     register_proxy(agent, "web", 1001, ["db"])
     wait_for(lambda: stream.listeners() == ["db", "public_listener"])
     assert "Problem" not in in_sync(agent, "web-proxy")
+    stream.close()
+    problem(agent, "proxy_stale", Title="The proxy of web on n1 has stopped fetching its configuration")
 
 
 @pytest.mark.safety

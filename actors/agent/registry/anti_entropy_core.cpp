@@ -122,7 +122,8 @@ void anti_entropy_core::compare_soon(time_point now) {
 }
 
 anti_entropy_core::time_point anti_entropy_core::next_try(int& tries, time_point now) {
-  return now + backoff{options_.retry_min, options_.retry_max}.delay(tries++, (*random_)());
+  return now +
+         backoff{options_.retry_min, options_.retry_max}.unreported_delay(tries++, (*random_)());
 }
 
 anti_entropy_duties anti_entropy_core::take_output(time_point now) {

@@ -43,11 +43,14 @@ bool central_config_core::on_response(const std::string& id, std::uint64_t ticke
 
 central_config_core::failed central_config_core::on_failure(const std::string& id,
                                                             std::uint64_t ticket,
-                                                            messages::failure why, time_point now) {
+                                                            const messages::failure& why,
+                                                            time_point now) {
   auto outcome = failed::not_yet;
   watches_.finish(id, ticket, [&](watch& entry) {
     const bool is_denied = why.code == messages::errc::forbidden;
     const bool is_unknown = why.code == messages::errc::unknown_request;
+    if (is_denied && entry.caller == 0)
+      entry.first_denial = why;
     if (is_denied && ++entry.caller < entry.asking.size())
       return entry.resend();
     servers_lack_query_ = servers_lack_query_ || is_unknown;
@@ -57,7 +60,8 @@ central_config_core::failed central_config_core::on_failure(const std::string& i
     if (entry.sent_in_touch || is_denied || is_unknown)
       entry.blocks_sync = false;
     outcome = entry.failures() == 0 ? failed::first : failed::again;
-    entry.on_failure(std::move(why), now);
+    entry.on_failure(is_denied && !entry.first_denial.detail.empty() ? entry.first_denial : why,
+                     now);
   });
   return outcome;
 }

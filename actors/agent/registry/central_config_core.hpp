@@ -37,7 +37,7 @@ class central_config_core {
   void forget(const std::string& id);
   // False: that request no longer counts.
   bool on_response(const std::string& id, std::uint64_t ticket, state_position position);
-  failed on_failure(const std::string& id, std::uint64_t ticket, messages::failure why,
+  failed on_failure(const std::string& id, std::uint64_t ticket, const messages::failure& why,
                     time_point now);
   // Ends the backoff: the cause of a failure may be gone.
   void retry(const std::string& id);
@@ -60,11 +60,14 @@ class central_config_core {
 
  private:
   struct watch : follower<> {
-    watch() : follower({.retry = {std::chrono::milliseconds{500}, std::chrono::seconds{16}}}) {}
+    watch()
+        : follower({.retry = {std::chrono::milliseconds{500}, std::chrono::seconds{16}},
+                    .task = "Reading the central configuration"}) {}
 
     messages::ServiceConfigQuery query;
     callers asking;
     std::size_t caller = 0;
+    messages::failure first_denial;  // of the registration's own token, which is the one to repair
     bool is_pending = true;
     bool blocks_sync = true;
     bool sent_in_touch = false;

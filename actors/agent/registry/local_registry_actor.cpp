@@ -138,6 +138,8 @@ caf::result<m::Done> local_registry_state::on_deregister_service(
         request.context(), request.node(),
         {.what = agent_order::deed::remove_service, .service_id = request.service_id()});
   const auto* service = state_->find_service(request.service_id());
+  if (dismiss_reaped(request.context(), request.service_id()) && service == nullptr)
+    return m::Done{};
   if (service == nullptr)
     return to_caf(unknown_service(request.service_id()));
   if (auto allowed = check_write_allowed(request.context(), service->id()); !allowed)
@@ -422,6 +424,7 @@ void local_registry_state::reap() {
   if (now() < reap_due_)
     return;
   reap_due_ = now() + settings_.reap_interval;
+  report_reaped();
   const auto services = state_->to_be_reaped(now());
   for (const auto& id : services)
     drop_service(id);

@@ -155,9 +155,16 @@ local_registry_state::contexts local_registry_state::contexts_for(const sync_ste
   if (step.command.has_register_() && !registration.has_service() && registration.checks().empty())
     return {context_of_node()};
   auto found = contexts_for(step.credential);
-  // Tokens are often deleted together with their service.
-  if (step.command.has_deregister() && found.front().token_only())
+  if (!step.command.has_deregister() || !found.front().token_only())
+    return found;
+  // Tokens are often deleted together with their service. But the node must not remove the check of
+  // an instance that stays, which could revive it.
+  const auto check = state_->removed_checks().find(step.command.deregister().check_id());
+  if (check == state_->removed_checks().end() ||
+      !state_->services().contains(check->second.service_id))
     found.push_back(context_of_node());
+  else if (const auto own = state_->credential_of(check->second.service_id); own != step.credential)
+    std::ranges::copy(contexts_for(own), std::back_inserter(found));
   return found;
 }
 

@@ -26,6 +26,9 @@ constexpr std::size_t commands_under_way_max = 32;
 // How long the answer to a registration waits for the catalog to have it.
 constexpr std::chrono::seconds change_answer_max{3};
 
+constexpr std::string_view anti_entropy_task = "Anti-entropy";
+constexpr auto longest_sync_pause = 2 * m::limits::anti_entropy_retry_max;  // with the jitter
+
 bool reached_no_leader(errc code) {
   return code == errc::no_leader || code == errc::not_sent;
 }
@@ -155,10 +158,13 @@ void local_registry_state::read_catalog_services(m::HealthChecks checks) {
               adopt_statuses(checks, services);
             }
             compare_with_catalog(*state_, settings_.node, services, checks);
+            read_failures_.on_success();
+            report_rejections(true);
             // An insufficient token should show now, not when a check first fails.
             const bool uses_acls = state_->acls_enabled() || !own_token(*needs_.tokens).empty();
             if (uses_acls && !std::exchange(tokens_are_tested_, true))
               mark_all_unsynced(*state_);
+            check_service_tokens();
             name_is_taken_ =
                 !services.node().id().empty() && services.node().id() != settings_.node.id();
             note_seen(checks);
@@ -176,6 +182,7 @@ void local_registry_state::read_catalog_services(m::HealthChecks checks) {
 void local_registry_state::catalog_unread(const caf::error& why) {
   log::warn("agent: failed to read the catalog for anti-entropy sync, will retry: {}",
             text_of(why));
+  read_failures_.on_failure(anti_entropy_task, from_caf(why), longest_sync_pause);
   if (reached_no_leader(from_caf(why).code))
     core_->on_no_leader();
   if (!means_outage(from_caf(why)))
@@ -270,6 +277,11 @@ void local_registry_state::send_next_steps() {
   if (sending_.under_way > 0)
     return;
   sending_now_ = false;
+  if (sending_.outcome == send_outcome::failed)
+    write_failures_.on_failure(anti_entropy_task, sending_.why, longest_sync_pause);
+  else
+    write_failures_.on_success();
+  report_rejections(false);
   if (sending_.needs_second_round && sending_.outcome == send_outcome::done) {
     core_->on_local_change();
     for (auto& waiter : change_waiters_)
@@ -306,9 +318,12 @@ void local_registry_state::on_proposed(const step_group& group, const m::Command
     if (refusal.empty()) {
       mark_done(*state_, step);
       log_done(step);
+      for (const auto& mark : step.marks)
+        rejections_.erase({mark.what, mark.id});
       note_sync_context(step, context);
     } else {
       log::warn("agent: the catalog rejected an update: {}{}", refusal, items_of(step));
+      note_rejection(step, {errc::failed, refusal});
       sending_.outcome = std::max(sending_.outcome, send_outcome::refused);
     }
   }
@@ -343,14 +358,19 @@ void local_registry_state::on_not_proposed(const caf::error& why, const step_gro
     core_->on_no_leader();
   // What is refused for itself would only be refused again, and hold up other changes; the next
   // comparison finds the item.
-  if (is_for_itself)
+  if (is_for_itself) {
     mark_done(*state_, sending_.steps[group.front()]);
-  else
+    note_rejection(sending_.steps[group.front()], failed);
+  } else {
     sending_.outcome = send_outcome::failed;
+    sending_.why = failed;
+  }
   steps_ended();
 }
 
 void local_registry_state::on_denied(const sync_step& step, const std::string& why) {
+  note_rejection(step, {errc::forbidden, why});
+  mark_failed_as_node(step);
   for (const auto& mark : step.marks) {
     report_denied(mark, why);
     if (mark.what != sync_item::node) {

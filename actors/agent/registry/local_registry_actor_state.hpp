@@ -3,7 +3,8 @@
 // _files has what outlives the process, _catalog anti-entropy, _configured what the configuration
 // names, _orders what nodes tell each other to do, _acl permissions and tokens, _proxies central
 // configuration, _updates changes of tags and metadata, _startup the first results of checks,
-// _ports the owners of ports, _tags the tags that checks own.
+// _ports the owners of ports, _tags the tags that checks own, _conditions rejected updates and
+// reaped instances.
 #pragma once
 
 #include <atomic>
@@ -30,6 +31,7 @@
 #include "actors/agent/registry/orders.hpp"
 #include "actors/agent/registry/port_owners.hpp"
 #include "actors/agent/registry/registry_store.hpp"
+#include "actors/runtime/conditions.hpp"
 #include "actors/runtime/freshness.hpp"
 #include "actors/runtime/hold_timeout.hpp"
 #include "actors/runtime/next_tick.hpp"
@@ -89,8 +91,18 @@ class local_registry_state {
     std::deque<step_group> left;
     std::size_t under_way = 0;
     send_outcome outcome = send_outcome::done;
+    m::failure why = {};  // of send_outcome::failed
     bool with_acls = false;
     bool needs_second_round = false;
+  };
+  struct rejection {
+    m::failure why;
+    bool hides_failure = false;  // of a critical check: the node could not mark its instance either
+  };
+  struct reaped_service {
+    std::string id;
+    time_point until;
+    held_conditions condition;
   };
   using contexts = std::vector<m::RequestContext>;
 
@@ -280,6 +292,15 @@ class local_registry_state {
   void note_seen(const m::HealthChecks& catalog);
   void steps_ended();
 
+  // -- conditions ------------------------------------------------------------------
+  void note_rejection(const sync_step& step, const m::failure& why);
+  bool proves_failure(const local_state::check_entry& check) const;
+  void mark_failed_as_node(const sync_step& denied);
+  void report_rejections(bool was_compared);
+  void check_service_tokens();
+  void report_reaped();
+  bool dismiss_reaped(const m::RequestContext& context, const std::string& id);
+
   // -- time ------------------------------------------------------------------------
 
   time_point now() const;
@@ -325,7 +346,12 @@ class local_registry_state {
   std::string watched_digest_;                 // of the checks at its index; empty after a write
   state_position origin_;  // the history and last restore of the state that was read last
   sending sending_;
-  std::uint64_t rounds_ = 0;  // of commands, begun so far
+  failure_streak read_failures_;
+  failure_streak write_failures_;
+  std::map<std::pair<sync_item, std::string>, rejection> rejections_;
+  held_conditions rejection_conditions_;
+  std::map<std::string, reaped_service> reaped_;  // by name
+  std::uint64_t rounds_ = 0;                      // of commands, begun so far
   bool sending_now_ = false;
   time_point reap_due_ = time_point::max();
   next_tick<m::RegistryTick> tick_;

@@ -121,7 +121,7 @@ class replacement {
 
 result<void> remove_file(const fs::path& path, bool durable) {
   if (::unlink(path.c_str()) != 0)
-    return errno == ENOENT ? result<void>{} : io_failure("removing", path);
+    return errno == ENOENT ? result<void>{} : report_write(path, io_failure("removing", path));
   return durable ? sync_folder(path.parent_path()) : result<void>{};
 }
 
@@ -149,7 +149,7 @@ result<void> replace_file(const fs::path& path, const google::protobuf::Message&
                           bool durable) {
   replacement file(durable);
   auto written = file.write(path, message);
-  return written ? file.finish() : written;
+  return report_write(path, written ? file.finish() : written);
 }
 
 template <class Message>
@@ -253,10 +253,11 @@ result<void> registry_store::save(const messages::KeptService& service,
                                   const std::vector<messages::KeptCheck>& checks) const {
   // The service takes its place last: a check without one is passed over at the next start.
   replacement files(true);
-  auto written = files.write(services_ / file_name(service.service().id()), service);
+  const auto path = services_ / file_name(service.service().id());
+  auto written = files.write(path, service);
   for (std::size_t i = 0; i < checks.size() && written; ++i)
     written = files.write(checks_ / file_name(checks[i].check().id()), checks[i]);
-  return written ? files.finish() : written;
+  return report_write(path, written ? files.finish() : written);
 }
 
 result<void> registry_store::save(const messages::KeptCheck& check) const {

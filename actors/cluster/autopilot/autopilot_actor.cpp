@@ -15,6 +15,7 @@
 #include "actors/cluster/requests.hpp"
 #include "actors/cluster/upgrade/upgrade_survey.hpp"
 #include "actors/rpc/writes.hpp"
+#include "actors/runtime/conditions.hpp"
 #include "actors/runtime/errors.hpp"
 #include "actors/runtime/hold_timeout.hpp"
 #include "actors/runtime/own_request.hpp"
@@ -208,8 +209,15 @@ class autopilot_state {
     auto command = checks_->next(facts, self_->clock().now());
     if (checks_->comparisons() != compared)
       comparisons_->add();
-    for (auto& one : facts.servers)
+    for (auto& one : facts.servers) {
       one.has_diverged = checks_->has_diverged(one);
+      if (const auto& node = one.server.node(); one.has_diverged)
+        raise_condition({.kind = "state_diverged",
+                         .subject = node,
+                         .title = "The state of server " + node + " differs from another's",
+                         .is_critical = true},
+                        std::chrono::seconds{10});
+    }
     if (!command)
       return;
     const bool starts_check = command->has_state_check() && !command->state_check().has_verdict();

@@ -21,6 +21,7 @@
 #include "actors/cluster/requests.hpp"
 #include "actors/config_entry/requests.hpp"
 #include "actors/rpc/writes.hpp"
+#include "actors/runtime/backoff.hpp"
 #include "actors/runtime/errors.hpp"
 #include "actors/runtime/hold_timeout.hpp"
 #include "actors/runtime/next_tick.hpp"
@@ -83,7 +84,7 @@ class leader_duties_state {
 
   struct duty {
     time_point due = time_point::max();
-    std::chrono::nanoseconds backoff{0};
+    failure_streak failures = {};
     bool under_way = false;
   };
   // Members being brought into the catalog.
@@ -188,13 +189,14 @@ class leader_duties_state {
 
   void failed(duty& what, const char* name_of_duty, const caf::error& why) {
     log::warn("leader: {}, will retry: {}", name_of_duty, text_of(why));
-    retry_later(what);
+    retry_later(what, fmt::format("{}: {}", name_of_duty, text_of(why)));
   }
 
-  void retry_later(duty& what) {
+  void retry_later(duty& what, std::string why) {
     what.under_way = false;
-    what.backoff = std::clamp(what.backoff * 2, settings_.retry_min, settings_.retry_max);
-    what.due = now() + what.backoff;
+    what.due =
+        now() + backoff{settings_.retry_min, settings_.retry_max, 0}.delay(
+                    what.failures, "A task of the leader", {m::errc::failed, std::move(why)}, 0);
     run_what_is_due();
   }
 
@@ -425,7 +427,7 @@ class leader_duties_state {
     if (bootstrap_.empty())
       done(entries_, time_point::max());
     else
-      retry_later(entries_);
+      retry_later(entries_, "config_entries.bootstrap: an entry cannot be created");
   }
 
   // -- the certificate authority --------------------------------------------------

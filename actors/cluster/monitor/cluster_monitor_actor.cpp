@@ -140,7 +140,8 @@ class cluster_monitor_state {
            fmt::format("Its servers {}, which replaces {} only after a restore or "
                        "`troupe operator cluster adopt`",
                        *other == core.known().followed ? "have an older log" : "form a new cluster",
-                       followed)},
+                       followed),
+           true},
           3 * monitor_tick);
     if (now() - core.rolled_back_at() < rollback_notice)
       raise_condition(
@@ -265,7 +266,8 @@ class cluster_monitor_state {
            {},
            fmt::format("The servers {} and {} have different logs", with_.node, other->node),
            fmt::format("They have reached index {} and {}", next_.own.report().log.index,
-                       other->report().log.index)},
+                       other->report().log.index),
+           true},
           finding_lifetime);
     latest_ = next_;
     if (with_.on_survey)

@@ -64,7 +64,8 @@ std::optional<condition> incomplete_logs(const server_survey& survey) {
       "incomplete_logs", best->node,
       fmt::format("{} of {} voters may lack acknowledged writes, and do not vote", refilling,
                   configured_voters(survey)),
-      fmt::format("Of the {} that respond, {} has the longest log", voters.size(), best->node)};
+      fmt::format("Of the {} that respond, {} has the longest log", voters.size(), best->node),
+      true};
 }
 
 }  // namespace
@@ -111,7 +112,8 @@ std::vector<condition> server_survey::conditions() const {
   if (auto blocked = incomplete_logs(*this))
     found.push_back(*std::move(blocked));
   if (own.status.low_on_space())
-    found.push_back({"disk_full", own.node, "The disk of server " + own.node + " is full"});
+    found.push_back(
+        {"disk_full", own.node, "The disk of server " + own.node + " is full", {}, true});
   return found;
 }
 

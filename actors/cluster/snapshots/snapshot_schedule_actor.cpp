@@ -6,6 +6,7 @@
 #include <caf/stateful_actor.hpp>
 #include <caf/typed_event_based_actor.hpp>
 
+#include "actors/runtime/conditions.hpp"
 #include "actors/runtime/errors.hpp"
 #include "actors/runtime/nameless_file.hpp"
 #include "actors/runtime/next_tick.hpp"
@@ -81,6 +82,7 @@ class snapshot_schedule_state {
       case schedule_event::saved:
         process_facts().last_snapshot_failure = 0;
         publish();
+        clear_condition("task", "retention");  // it is tried next
         return log::info("snapshots: saved and verified {}", text);
       case schedule_event::save_failed:
         failed_->add();
@@ -88,6 +90,11 @@ class snapshot_schedule_state {
         return log::error("snapshots: scheduled snapshot failed: {}", text);
       case schedule_event::retention_failed:
         retention_failed_->add();
+        raise_condition({.kind = "task",
+                         .subject = "retention",
+                         .title = "Server {node} cannot delete old backups",
+                         .cause = std::string(text)},
+                        std::chrono::hours{1});
         return log::warn("snapshots: {}", text);
       case schedule_event::warning:
         return log::warn("snapshots: {}", text);

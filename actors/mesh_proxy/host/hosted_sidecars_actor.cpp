@@ -254,6 +254,7 @@ class hosted_sidecars final : public io_actor<hosted_sidecars_actor> {
     query.set_running(entry->drains_until || core_.config_of(id));
     query.set_hash(entry->version);
     query.set_takes_patch(true);
+    query.set_lacks_transparent(true);
     request(needs_.configs, caf::infinite, std::move(query))
         .then([this, id, ticket](m::ProxyConfigs& found) { on_config(id, ticket, found); },
               [this, id, ticket](const caf::error& why) { on_failure(id, ticket, from_caf(why)); });

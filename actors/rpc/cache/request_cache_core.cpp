@@ -111,7 +111,7 @@ void request_cache_core::fetch_failed(fetch_id id, const failure& why, time_poin
     kept->contact_lost_at = now;
   ++kept->failures;
   if (kept->refreshes)
-    kept->refresh_at = now + backoff{options_.retry_min, options_.retry_max, 50}.delay(
+    kept->refresh_at = now + backoff{options_.retry_min, options_.retry_max, 50}.unreported_delay(
                                  kept->failures - 1, random_());
   set_due(*kept);
   shrink();

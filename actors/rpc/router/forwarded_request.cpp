@@ -7,6 +7,7 @@
 #include "actors/runtime/cancelled.hpp"
 #include "actors/runtime/errors.hpp"
 #include "actors/runtime/isolation.hpp"
+#include "actors/runtime/outcome_tracker.hpp"
 #include "actors/runtime/query_ticket.hpp"
 #include "actors/runtime/seen_state.hpp"
 #include "messages/error_reason.hpp"
@@ -38,6 +39,12 @@ bool is_unanswered(errc why) {
     default:
       return false;
   }
+}
+
+// By request type, for all routers.
+outcome_tracker& rpc_outcomes() {
+  static outcome_tracker tracker;
+  return tracker;
 }
 
 // Where the agent's epoch stands in the generation of a response.
@@ -245,11 +252,21 @@ void forwarded_request::cancel() {
 void forwarded_request::end(caf::message answer) {
   if (std::exchange(ended_, true))
     return;
+  if (rpc_outcomes().has_failures() && !answer.match_elements<caf::error>())
+    rpc_outcomes().on_success(request_.type().name(), router_.now());
   router_.ended(ticket_);
   promise_.deliver(std::move(answer));
 }
 
 void forwarded_request::end(const messages::failure& why) {
+  // Other datacenters have their own problem kind, and a caller may misspell one.
+  if (!ended_ && is_unanswered(why.code) && !router_.asks_other_datacenter(request_))
+    rpc_outcomes().on_failure(request_.type().name(),
+                              {.kind = "rpc",
+                               .title = "Requests from {node} to the servers keep failing",
+                               .cause = m::text_of(why),
+                               .caused_by = server_outages()},
+                              router_.now());
   end(caf::make_message(to_caf(why)));
 }
 

@@ -184,8 +184,8 @@ void link_core::give_up(link_output::reason why, time_point now) {
 void link_core::back_off(time_point now) {
   state_ = link_state::backing_off;
   wanted_again_ = false;
-  due_ = now +
-         backoff{options_.backoff_min, options_.backoff_max, 50}.delay(failures_++, (*random_)());
+  due_ = now + backoff{options_.backoff_min, options_.backoff_max, 50}.unreported_delay(
+                   failures_++, (*random_)());
 }
 
 }  // namespace troupe::actors::link

@@ -78,7 +78,7 @@ m::result<void> check_history(const leadership& server, const std::string& datac
     if (granted == history::access::register_services && server.leader_known())
       raise_condition({"cluster_refused", datacenter,
                        fmt::format("Agents refuse cluster {} of {}", own, datacenter),
-                       fmt::format("They follow cluster {}, which is down", theirs)},
+                       fmt::format("They follow cluster {}, which is down", theirs), true},
                       refusal_lifetime);
     if (needed && granted >= *needed)
       return {};
@@ -127,9 +127,12 @@ void report_node_conflict(const std::string& node, const std::string& address,
                           const std::string& holder) {
   if (holder.empty())
     return clear_condition("node_conflict", address);
-  raise_condition({"node_conflict", address,
+  raise_condition({"node_conflict",
+                   address,
                    fmt::format("The agent {} at {} has the node name or ID of the one at {}",
-                               m::go_quote(node), address, holder)},
+                               m::go_quote(node), address, holder),
+                   {},
+                   true},
                   2 * refusal_lifetime);
 }
 

@@ -5,10 +5,12 @@
 #include <utility>
 
 #include "actors/runtime/admission/heaviest_callers.hpp"
+#include "actors/runtime/conditions.hpp"
 #include "actors/runtime/outside.hpp"
 #include "actors/runtime/rate_limit.hpp"
 #include "actors/runtime/side_threads.hpp"
 #include "actors/telemetry/log.hpp"
+#include "actors/telemetry/log_limit.hpp"
 #include "actors/telemetry/metrics.hpp"
 #include "messages/error_reason.hpp"
 
@@ -72,6 +74,11 @@ messages::failure shed_failure(request_class kind, shed_cause cause) {
 
 void report_shed(shed_cause cause) {
   shed_requests().add();
+  if (static log_limit once_a_second; once_a_second.may_tell())
+    raise_condition({.kind = "shedding",
+                     .title = "The agent on {node} sheds requests",
+                     .cause = std::string(report_of(cause).text)},
+                    std::chrono::seconds{10});
   if (auto& report = report_of(cause); report.warnings.take(steady_now()))
     log::warn("admission: shedding requests: {}", report.text);
 }

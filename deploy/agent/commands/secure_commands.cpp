@@ -16,12 +16,16 @@
 #include "deploy/agent/commands/secure_files.hpp"
 #include "deploy/agent/config/address_template/local_network.hpp"
 #include "deploy/agent/config/agent_addresses.hpp"
+#include "deploy/agent/enrollment/credential_files.hpp"
+#include "deploy/agent/enrollment/enrollment.hpp"
 #include "deploy/agent/node/node_identity.hpp"
 #include "gateway/cli/api_client.hpp"
 #include "gateway/cli/json_text.hpp"
+#include "messages/acl/built_in.hpp"
 #include "messages/ca/authority.hpp"
 #include "messages/ca/join_token.hpp"
 #include "messages/ca/parts.hpp"
+#include "messages/error_reason.hpp"
 #include "messages/go_compat/go_duration.hpp"
 #include "messages/network/host_port.hpp"
 #include "messages/text/ascii.hpp"
@@ -127,6 +131,7 @@ int secure(const command& self, const texts& args, const terminal& with) {
       "==> Wrote {0}\n==> Wrote {1}\n\n"
       "Start this server:\n    {2}\n\n"
       "Initial management token (CONSUL_HTTP_TOKEN):\n    {3}\n\n"
+      "Let DNS find services, on all agents:\n    {4} secure dns\n\n"
       "On a client agent, within an hour:\n    {4} secure join {5}\n\n"
       "On another server, within an hour (this join token grants full access):\n"
       "    {4} secure join -server {6}\n",
@@ -188,6 +193,23 @@ bool leads_own_cluster(const fs::path& data_dir) {
   return !data_dir.empty() && identity && !identity->has_other_voters;
 }
 
+// Prints the failure. A node that has enrolled may be given its used token again.
+bool may_join_despite(const failure& why, const secure_node& node, const terminal& with) {
+  if (why.code != messages::errc::forbidden) {
+    with.out(
+        "==> No server has confirmed the join token, so check the agent's log after its start: " +
+        why.detail + "\n");
+    return true;
+  }
+  std::error_code error;
+  const auto data_dir = data_dir_of(node);
+  const bool is_new =
+      !data_dir.empty() && !fs::exists(credential_files(data_dir).folder, error) && !error;
+  with.err((is_new ? "Error: " : "Warning: this works only if this node has already enrolled: ") +
+           why.detail + "\n");
+  return !is_new;
+}
+
 int join(const command& self, const texts& args, const terminal& with) {
   secure_node node;
   messages::go_flags flags;
@@ -224,6 +246,9 @@ int join(const command& self, const texts& args, const terminal& with) {
     if (const auto address = own_address(node.bind); !address)
       return failed(with, address.error().detail);
   }
+  if (const auto checked = check_join_token(token, *said, node.server);
+      !checked && !may_join_despite(checked.error(), node, with))
+    return 1;
   if (auto written = write_joining_node(node, token, *said); !written)
     return failed(with, written.error().detail);
   if (!node.server && said->for_servers)
@@ -232,6 +257,43 @@ int join(const command& self, const texts& args, const terminal& with) {
         "`troupe secure token` creates one for clients only.\n");
   with.out(fmt::format("==> Wrote {}\n\nStart this node:\n    {}\n", node.settings_file().string(),
                        how_to_start(with, node)));
+  return 0;
+}
+
+int share_dns_token(const command& self, const texts& args, const terminal& with) {
+  bool disables = false;
+  gateway::cli::api_client client;
+  messages::go_flags flags;
+  flags.add("disable", &disables, "Delete the token.");
+  client.add_flags(flags);
+  if (const auto done = read_flags(self, flags, args, with))
+    return *done;
+  if (!flags.rest().empty())
+    return wrong_words(self, flags, "secure dns takes no arguments", with);
+  const std::string accessor(messages::acl::shared_dns_accessor);
+  const auto path = "/v1/acl/token/" + accessor;
+  const auto found = client.expect("GET", path);
+  if (!found && found.error().reason != messages::error_reason::requested_token_not_found)
+    return failed(with, "Error reading the DNS token: " + found.error().detail);
+  boost::json::object token{{"AccessorID", accessor},
+                            {"Description", "DNS token of all enrolled agents"}};
+  token["TemplatedPolicies"].emplace_array().emplace_back(
+      boost::json::object{{"TemplateName", "builtin/dns"}});
+  // An existing one stays as it is: an operator may have narrowed it.
+  if (found.has_value() == disables) {
+    const auto written =
+        disables ? client.expect("DELETE", path)
+                 : client.expect("PUT", "/v1/acl/token", {}, boost::json::serialize(token));
+    if (!written)
+      return failed(with, "Error writing the DNS token: " + written.error().detail);
+  }
+  with.out(
+      disables
+          ? "Agents share no DNS token\n"
+          : fmt::format(
+                "Enrolled agents without acl.tokens.dns fetch the token {} within about 10 s.\n"
+                "Whoever reaches their DNS port can look up all services and nodes.\n",
+                accessor));
   return 0;
 }
 
@@ -261,7 +323,7 @@ std::vector<command> secure_commands() {
        "built-in CA, mutual TLS, gossip encryption and default-deny ACLs. It prints the initial "
        "management token and the join commands for clients and servers.\n\nSubcommands: `secure "
        "token` creates more join tokens, `secure join` configures a node with one, `secure revoke` "
-       "revokes one, and `secure federate` adds a datacenter.",
+       "revokes one, `secure dns` lets DNS find services, and `secure federate` adds a datacenter.",
        "$0 secure -bind=10.0.0.1", secure},
       {"secure join", "Configure this node to join a secure datacenter", "[options] TOKEN",
        "Writes a configuration with which the agent uses a join token to obtain its TLS "
@@ -275,6 +337,11 @@ std::vector<command> secure_commands() {
        "Prevents further nodes from enrolling with a join token. Nodes that have already enrolled "
        "stay members: see `$0 acl node revoke`. Requires acl:write.",
        "$0 secure revoke eyJhbGciOi...", revoke_token},
+      {"secure dns", "Give all enrolled agents a read-only DNS token", "[options]",
+       "DNS queries carry no token, so under default deny they find nothing. This creates a token "
+       "that reads all services, nodes and prepared queries. Enrolled agents of every datacenter "
+       "fetch it, also those that join later. Requires acl:write.",
+       "$0 secure dns", share_dns_token},
       secure_federate_command(),
   };
 }

@@ -19,7 +19,8 @@ struct credential_files {
       folder / "shared.json";                                 // what the datacenter's agents share
   std::filesystem::path token_id = folder / "join-token-id";  // of the token it last enrolled with
   std::filesystem::path servers = folder / "servers";         // gossip addresses, one a line
-  // Of servers only.
+  std::filesystem::path dns_token = folder / "dns-token";     // of `troupe secure dns`
+                                                              // Of servers only.
   std::filesystem::path ca = folder / "ca.pb";                // CaRootSet, with its key
   std::filesystem::path new_ca = folder / "new-ca.pem";       // from the operator, read once
   std::filesystem::path secondary = folder / "secondary.pb";  // SecondarySettings

@@ -428,6 +428,38 @@ result<void> check_enrollment(const agent_config& config) {
   return by ? check_trust(config, *by) : by.error();
 }
 
+result<void> check_join_token(const std::string& token, const certificates::join_token& claims,
+                              bool as_server) {
+  const agent_config defaults;
+  const auto stream = stream_of(defaults, {token, claims, claims.servers});
+  if (!stream)
+    return stream.error();
+  actors::link::dial_plan plan;
+  plan.own.set_node_id(random_uuid());
+  plan.own.set_node(plan.own.node_id());
+  plan.own.set_datacenter(claims.datacenter);
+  plan.own.set_server(as_server);
+  plan.connect_time = 1s;
+  plan.time = 2s;
+  plan.make_stream = *stream;
+  // It has no certificate request, so no version of the server counts a use.
+  messages::EnrollRequest request;
+  request.set_node(plan.own.node());
+  request.set_server(as_server);
+  request.set_intro_token(token);
+  request.set_federates(claims.federation.has_value());
+  failure last{errc::io, "no server addresses"};
+  for (const auto& server : claims.servers) {
+    const auto response = ask_each(defaults, {server}, plan, request, [] { return false; });
+    if (response)
+      return {};
+    last = response.error();
+    if (last.code == errc::forbidden)
+      break;
+  }
+  return last;
+}
+
 messages::EnrollRequest enrollment_request(const agent_config& config) {
   messages::EnrollRequest request;
   request.set_node(config.node_name);
@@ -474,7 +506,7 @@ result<void> enroll(const agent_config& config, const enrollment_pause& wait) {
       return stopped_before_enrollment();
     actors::log::error("agent: failed to obtain a TLS certificate from the servers; retrying: {}",
                        with_remedy(enrolled.error(), *attempt));
-    const auto pause = enrollment_backoff.delay(failures, actors::random_seed());
+    const auto pause = enrollment_backoff.unreported_delay(failures, actors::random_seed());
     if (!wait(std::chrono::ceil<std::chrono::milliseconds>(pause)))
       return stopped_before_enrollment();
   }

@@ -36,6 +36,11 @@ bool has_to_enroll(const agent_config& config);
 // What enroll() refuses before it asks a server. errc::io: the token file cannot be read.
 messages::result<void> check_enrollment(const agent_config& config);
 
+// Asks the token's servers, without using it. errc::forbidden: they would refuse it.
+messages::result<void> check_join_token(const std::string& token,
+                                        const messages::certificates::join_token& claims,
+                                        bool as_server);
+
 // Whose certificate it is to be; without the request for it.
 messages::EnrollRequest enrollment_request(const agent_config& config);
 

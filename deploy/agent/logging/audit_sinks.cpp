@@ -6,6 +6,7 @@
 #include <utility>
 #include <vector>
 
+#include "actors/runtime/conditions.hpp"
 #include "actors/runtime/line_writer.hpp"
 #include "actors/runtime/outside.hpp"
 #include "actors/telemetry/log.hpp"
@@ -48,8 +49,15 @@ class audit_file {
   void count_lost(std::size_t lines, std::string_view why) {
     lost_metric_.add(static_cast<double>(lines));
     const auto total = lost_ += lines;
-    if (log_limit_.may_tell())
-      actors::log::error("agent.audit: sink {} is losing lines ({} so far): {}", name_, total, why);
+    if (!log_limit_.may_tell())
+      return;
+    actors::log::error("agent.audit: sink {} is losing lines ({} so far): {}", name_, total, why);
+    actors::raise_condition({.kind = "audit_log",
+                             .subject = name_,
+                             .title = "The audit log " + name_ + " on {node} loses lines",
+                             .cause = std::string(why),
+                             .is_critical = true},
+                            std::chrono::minutes{1});
   }
 
   void log_total(std::size_t pending) const {

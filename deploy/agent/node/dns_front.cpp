@@ -109,7 +109,8 @@ result<std::unique_ptr<dns_front>> dns_front::open(caf::actor_system& system,
                                     {.router = needs.routers[i],
                                      .random_seed = actors::random_seed(),
                                      .cache = needs.cache,
-                                     .fallback = fallback}));
+                                     .fallback = fallback,
+                                     .access = config.acl.enforces ? needs.access : nullptr}));
     lanes.push_back({&thread, actors.back().entry});
   }
   front->parts_->server = std::make_unique<dns::dns_server>(std::move(lanes));

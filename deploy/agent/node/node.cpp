@@ -134,7 +134,8 @@ result<void> node::parts::start(callbacks tell) {
   members.record_servers();
   local.start_restorer();
   api.start_grpc();
-  local.start_problem_monitor(api.xds);
+  local.start_problem_monitor();
+  local.start_dns_token_fetcher();
   local.start_cluster_monitor(tell.on_give_up);
   if (auto opened = api.start_http(); !opened)
     return opened;

@@ -85,6 +85,9 @@ struct cluster_view {
   find_raft_peer raft_peer_finder() const;
 };
 
+// Once a second. Call it on `home`.
+void repeat_disk_work(actors::io_thread& home, const std::function<void()>& work);
+
 // The data directory, and a server's log and state.
 struct node_data {
   agent_config& config;
@@ -303,7 +306,8 @@ struct agent_actors : node_base, agent_handles {
   void start_mesh();
   messages::result<void> register_configured();
   void start_restorer();
-  void start_problem_monitor(const caf::actor& xds);
+  void start_problem_monitor();
+  void start_dns_token_fetcher();
   void start_cluster_monitor(std::function<void()> give_up);
   void release();  // after the actors have ended
 

@@ -1,10 +1,12 @@
 // Starts the agent's problem monitor.
 #include "actors/problems/monitor_actor.hpp"
+#include "actors/runtime/outside.hpp"
+#include "deploy/agent/node/host_conditions.hpp"
 #include "deploy/agent/node/node_parts.hpp"
 
 namespace troupe::agent {
 
-void agent_actors::start_problem_monitor(const caf::actor& xds) {
+void agent_actors::start_problem_monitor() {
   const auto validities = [all = std::array{security.tls.https, security.tls.dns, security.tls.grpc,
                                             security.tls.accepting, security.tls.dialling}] {
     std::vector<actors::problems::validity> found;
@@ -16,16 +18,28 @@ void agent_actors::start_problem_monitor(const caf::actor& xds) {
     }
     return found;
   };
+  const auto examine =
+      [validities, node = config.node_name,
+       data_dir = data.temporary ? std::filesystem::path() : data.directory->path(),
+       damaged = data.directory->damaged(), held = std::make_shared<actors::held_conditions>()] {
+        auto found = host_conditions(node, data_dir, damaged);
+        std::ranges::move(actors::problems::certificate_conditions(
+                              validities(), actors::problems::unix_time(actors::unix_now_ns())),
+                          std::back_inserter(found));
+        *held = actors::hold_conditions(std::move(found));
+      };
+  examine();
+  auto& home = *host.threads.front();
+  home.post([&home, examine] { repeat_disk_work(home, examine); });
   const auto monitor = host.own(actors::problems::spawn_problem_monitor(
       *host.system, {.datacenter = config.datacenter,
                      .node = config.node_name,
                      .access = security.access,
                      .router = caf::actor_cast<caf::actor>(rpc.routers.front()),
                      .pool = caf::actor_cast<caf::actor>(members.gossip->lan()),
-                     .proxies = mesh->load()->configs,
-                     .xds = xds,
+
                      .pool_members = members.counter(),
-                     .certificates = validities,
+
                      .state = config.server ? &data.storage.machine->state() : nullptr,
                      .leads = config.server ? &view.leads : nullptr,
                      .datacenters = rpc.other_servers().expected_datacenters,

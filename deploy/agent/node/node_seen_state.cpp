@@ -13,15 +13,11 @@
 
 namespace troupe::agent {
 
-namespace {
-
 void repeat_disk_work(actors::io_thread& home, const std::function<void()>& work) {
   home.post_after(std::chrono::seconds{1}, [&home, work] {
     actors::run_disk_work(work, [&home, work] { repeat_disk_work(home, work); });
   });
 }
-
-}  // namespace
 
 void rpc_actors::track_seen_state(actors::link::link_options& options) {
   auto& seen = actors::process_seen_state();

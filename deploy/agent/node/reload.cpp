@@ -9,6 +9,7 @@
 #include <fmt/format.h>
 
 #include "actors/runtime/authorize.hpp"
+#include "actors/runtime/conditions.hpp"
 #include "actors/runtime/errors.hpp"
 #include "actors/runtime/own_request.hpp"
 #include "actors/runtime/spawn_metered.hpp"
@@ -124,11 +125,16 @@ class node_keeper {
 
   static caf::error refused(const std::string& why) {
     actors::log::error("agent: failed to reload the configuration: {}", why);
+    actors::raise_condition({.kind = "reload",
+                             .title = "The agent on {node} failed to reload its configuration",
+                             .cause = why},
+                            actors::until_cleared);
     tell_reloaded();
     return to_caf({m::errc::failed, why});
   }
 
   m::Reloaded adopt(const agent_config& wanted) {
+    actors::clear_condition("reload");
     m::Reloaded outcome;
     const auto& earlier = (latest_ ? *latest_ : needs_.config).warnings;
     const std::set known(earlier.begin(), earlier.end());

@@ -27,10 +27,12 @@ messages::result<messages::ProxyConfig> poll_config(agent_requests& agent, proxy
     subject.proxy_id = *std::move(found);
   }
   const std::string path = "/v1/agent/connect/proxy";
-  const gateway::cli::api_client::parameters query{{"version", version},
-                                                   {"wait", fmt::format("{}s", poll_wait.count())},
-                                                   {"patch", "true"},
-                                                   {"running", is_running ? "true" : "false"}};
+  const gateway::cli::api_client::parameters query{
+      {"version", version},
+      {"wait", fmt::format("{}s", poll_wait.count())},
+      {"patch", "true"},
+      {"transparent", subject.is_transparent ? "true" : "false"},
+      {"running", is_running ? "true" : "false"}};
   const auto timeout = is_running ? poll_timeout : first_poll_timeout;
   const auto body =
       subject.described
@@ -102,7 +104,7 @@ void watch_proxy_config(agent_requests& agent, proxy_subject subject, const conf
       events.on_outage(actors::steady_now() - confirmed);
     }
     agent.pause(std::chrono::ceil<std::chrono::milliseconds>(
-        poll_backoff.delay(failures++, actors::random_seed())));
+        poll_backoff.unreported_delay(failures++, actors::random_seed())));
   }
 }
 

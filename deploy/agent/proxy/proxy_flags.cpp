@@ -215,7 +215,7 @@ messages::result<proxy_plan> plan_proxy(const proxy_flags& given,
   if (given.is_transparent && (!given.gateway.empty() || made.subject.described))
     return bad_proxy_flags(
         "-transparent needs a registered sidecar: use -sidecar-for or -proxy-id");
-  made.is_transparent = given.is_transparent;
+  made.subject.is_transparent = given.is_transparent;
   if (!given.metrics_address.empty()) {
     auto address = address_flag("metrics-addr", given.metrics_address);
     if (!address)

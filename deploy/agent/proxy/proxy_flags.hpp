@@ -46,6 +46,7 @@ struct proxy_subject {
   std::string sidecar_for;
   std::optional<messages::NodeService> described;
   std::optional<std::string> gateway_name;  // of a mesh gateway; empty: any
+  bool is_transparent = false;
 };
 
 struct proxy_plan {
@@ -54,7 +55,7 @@ struct proxy_plan {
   std::string gateway_registration;  // JSON; empty: none
   std::optional<actors::mesh_proxy::socket_address> metrics_address;
   std::string access_log;
-  bool is_transparent = false;
+
   std::chrono::milliseconds drain_timeout{0};
   std::vector<std::string> warnings;
 };

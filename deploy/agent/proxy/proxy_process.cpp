@@ -165,7 +165,7 @@ void proxy_process::apply(messages::ProxyConfig config) {
     sidecar_.emplace(data_, mesh::sidecar_options{.name = config.service().id(),
                                                   .report = report,
                                                   .report_traffic = report,
-                                                  .is_transparent = plan_.is_transparent,
+                                                  .is_transparent = plan_.subject.is_transparent,
                                                   .access_log = plan_.access_log});
   }
   if (!plan_.metrics_address)

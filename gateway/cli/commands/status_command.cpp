@@ -9,6 +9,7 @@
 
 #include "gateway/cli/api_client.hpp"
 #include "gateway/cli/command.hpp"
+#include "gateway/cli/commands/manual_command.hpp"
 #include "gateway/cli/json_text.hpp"
 #include "gateway/cli/output_format.hpp"
 #include "messages/catalog/timeline.hpp"
@@ -22,7 +23,7 @@ namespace {
 using messages::in_one_line;
 
 constexpr int unknown_exit = 3;
-constexpr int detailed_by_default = 4;
+constexpr int detailed_by_default = 3;
 constexpr int listed_by_default = 10;
 
 int exit_code_of(const std::string& status) {
@@ -50,6 +51,15 @@ std::string summary_of(const messages::ProblemList& list) {
          "\n";
 }
 
+// With the command that prints the page that it names.
+std::string next_step_text(const messages::Problem& problem) {
+  auto text = problem.next_step();
+  const auto& page = problem.manual();
+  if (const auto at = text.rfind(page); !page.empty() && at != std::string::npos)
+    text.replace(at, page.size(), "`troupe manual " + page + "`");
+  return text;
+}
+
 std::string problem_text(const messages::Problem& problem, bool with_datacenter, bool is_detailed) {
   const auto line = [](std::string_view label, const std::string& text) {
     return text.empty() ? "" : fmt::format("{:<12} {}\n", label, in_one_line(text));
@@ -59,10 +69,9 @@ std::string problem_text(const messages::Problem& problem, bool with_datacenter,
   if (!is_detailed)
     return head;
   const std::time_t since = std::chrono::nanoseconds(problem.since()) / std::chrono::seconds(1);
-  return head +
-         line("  since", fmt::format("{:%FT%TZ}{}{}", fmt::gmtime(since),
-                                     problem.detail().empty() ? "" : ": ", problem.detail())) +
-         line("  next", problem.runbook().empty() ? problem.next_step() : problem.runbook());
+  return head + line("  cause", problem.detail()) +
+         line("  since", fmt::format("{:%FT%TZ}", fmt::gmtime(since))) +
+         line("  next", problem.runbook().empty() ? next_step_text(problem) : problem.runbook());
 }
 
 void show(const messages::ProblemList& list, bool shows_all, const terminal& with) {
@@ -117,6 +126,7 @@ std::vector<command> status_commands() {
        "with "
        "0 if all is well, 1 for warnings, 2 for critical problems and 3 if the status is unknown.",
        "$0 status\n$0 status -datacenter='*' -format=json", status},
+      manual_command(),
   };
 }
 

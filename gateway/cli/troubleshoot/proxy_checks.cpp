@@ -9,6 +9,7 @@
 #include "gateway/xds/resources/tls_report.hpp"
 #include "messages/ca/parts.hpp"
 #include "messages/json/json_codec.hpp"
+#include "messages/mesh/central_config.hpp"
 
 namespace troupe::gateway::cli {
 
@@ -64,7 +65,9 @@ void check_built_in_settings(const messages::ProxyConfig& config, diagnosis& to)
   const auto& fields = config.service().proxy().config().fields();
   const auto hosted = fields.find("hosted");
   const auto settings = actors::mesh_proxy::read_settings(
-      config, hosted != fields.end() && hosted->second.bool_value());
+      config, hosted != fields.end() && hosted->second.bool_value(),
+      config.runs_transparent() ||
+          (config.inspected() != "running" && config.service().proxy().mode() == "transparent"));
   const auto report_refusal = [&to](const std::string& listener, const std::string& why) {
     if (!why.empty())
       to.fail(fmt::format("The built-in proxy keeps {} closed: {}", listener, why),
@@ -146,7 +149,24 @@ void check_ports(const api_client& client, const std::string& id, diagnosis& to)
   const auto problem = text_at(object_at(object_of(answer->body), "_proxy:" + id), "Notes");
   if (!problem.empty())
     to.fail("The agent marks the proxy critical: " + excerpt(problem),
-            "Correct what it names. If a port is taken, register another.");
+            "Correct what it names. For an ended token or a port that is taken, register it again "
+            "with another.");
+}
+
+void check_origin(const messages::ProxyConfig& config, diagnosis& to) {
+  if (config.inspected() == "running")
+    return to.pass("These checks use the running proxy's configuration and permissions");
+  if (config.inspected() == "disconnected")
+    to.fail("It has stopped fetching its configuration from the agent",
+            "Start it. If it runs, its log says why: its token may have ended.");
+  else if (config.inspected() == "hidden")
+    to.skip("The running proxy's configuration and permissions",
+            "Use the proxy's token, or one that may also read all services and nodes, and for a "
+            "gateway the mesh.");
+  else if (config.inspected() == "absent")
+    to.fail("It has not fetched its configuration from this agent",
+            "Start it. If it runs, check its token and the agent's address.");
+  to.note("These checks use a configuration computed with your token, not the proxy's");
 }
 
 void check_leaf(const messages::ProxyConfig& config, diagnosis& to) {
@@ -186,8 +206,9 @@ messages::result<messages::ProxyConfig> config_without_keys(
 
 messages::result<messages::ProxyConfig> read_proxy_config(const api_client& client,
                                                           const std::string& proxy_id) {
-  return config_without_keys(client.request(
-      "GET", "/v1/agent/connect/proxy/" + escape(proxy_id, false), {{"wait", "10s"}}));
+  return config_without_keys(client.request("GET",
+                                            "/v1/agent/connect/proxy/" + escape(proxy_id, false),
+                                            {{"wait", "10s"}, {"inspect", "true"}}));
 }
 
 messages::result<messages::ProxyConfig> compute_proxy_config(const api_client& client,
@@ -212,6 +233,10 @@ messages::result<messages::ProxyConfig> compute_proxy_config(const api_client& c
 void check_proxy(const api_client& client, const messages::ProxyConfig& config, diagnosis& to) {
   const auto& id = config.service().id();
   check_ports(client, id, to);
+  if (messages::is_hosted(config.service()) && config.inspected() == "disconnected")
+    return to.fail("The hosted sidecar is refused its configuration",
+                   "Register the service again with a valid token.");
+  check_origin(config, to);
   // An agent without a gRPC listener may not have the route.
   const auto answer =
       client.expect("GET", "/v1/agent/connect/xds", {{"proxy", id}}, {}, {200, 404});

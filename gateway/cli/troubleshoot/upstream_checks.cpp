@@ -65,16 +65,10 @@ std::string target_label(const messages::ProxyTarget& target, const messages::Ch
                      target.service(), target.datacenter());
 }
 
-// The configuration is computed with the caller's token, which need not be the proxy's.
 template <class UpstreamOrTarget>
 bool is_denial(const UpstreamOrTarget& of) {
   return messages::problem_reason(of.problem_reason(), of.problem()) ==
          messages::error_reason::permission_denied;
-}
-
-std::string read_remedy(const std::string& service) {
-  return "Give this token, and the proxy's, service:read on " + service +
-         " and node:read on its nodes. A service identity has both.";
 }
 
 const char* target_remedy(const messages::ProxyTarget& target) {
@@ -114,8 +108,8 @@ class upstream_checker {
   void check(const messages::ProxyUpstream& upstream) {
     to_.begin_section("Upstream " + upstream.name());
     if (is_denial(upstream))
-      to_.skip("Its routes and instances: " + excerpt(upstream.problem()),
-               read_remedy(upstream.definition().destination_name()));
+      report_denial("Its routes and instances", upstream.problem(),
+                    upstream.definition().destination_name());
     else if (!upstream.problem().empty())
       to_.fail("It cannot be resolved: " + excerpt(upstream.problem()),
                "Correct the upstream or its config entries.");
@@ -179,6 +173,16 @@ class upstream_checker {
   }
 
  private:
+  void report_denial(const std::string& what, const std::string& why, const std::string& service) {
+    const auto grant =
+        " service:read on " + service + " and node:read on its nodes. A service identity has both.";
+    if (config_.inspected() == "running")
+      to_.fail(what + " are hidden from the proxy: " + excerpt(why),
+               "Give the proxy's token" + grant);
+    else
+      to_.skip(what + ": " + excerpt(why), "Give this token, and the proxy's," + grant);
+  }
+
   void check_targets(const messages::ProxyUpstream& upstream,
                      const std::vector<std::string>& list) {
     const auto& targets = upstream.targets();
@@ -314,8 +318,7 @@ class upstream_checker {
   void explain_outage(const messages::ProxyTarget& target, const messages::ChainTarget& chain) {
     const auto label = target_label(target, chain);
     if (is_denial(target))
-      return to_.skip("The instances of " + label + ": " + excerpt(target.problem()),
-                      read_remedy(target.service()));
+      return report_denial("The instances of " + label, target.problem(), target.service());
     if (target.has_peer() && explain_missing_import(client_, target, to_))
       return;
     if (!target.problem().empty())
@@ -332,6 +335,10 @@ class upstream_checker {
     else if (!target.mesh_gateway().empty() && std::ranges::any_of(*selected, is_not_critical))
       to_.fail(label + " has healthy instances, but a mesh gateway on the way is not healthy",
                "See the checks of the mesh gateways on both sides.");
+    else if (target.endpoints_size() < std::ssize(*selected) &&
+             std::ranges::any_of(*selected, is_not_critical))
+      report_denial("The healthy instances of " + label, "your token sees more of them",
+                    target.service());
     else if (!selected->empty())
       report_failing_checks(label, *selected);
     else if (!in_mesh->empty())

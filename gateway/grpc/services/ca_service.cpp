@@ -42,7 +42,10 @@ void follow_roots(services_actor& self) {
   self.roots_query.start(query);
   self.ask(std::move(query), [&self](const messages::result<messages::CaRoots>& roots) {
     if (!roots || roots->roots().empty()) {
-      self.roots_query.on_failure(roots ? messages::failure{} : roots.error(), self.clock().now());
+      self.roots_query.on_failure(
+          roots ? messages::failure{messages::errc::failed, "there are no CA roots yet"}
+                : roots.error(),
+          self.clock().now());
       return self.roots.fail(
           roots ? status{status_code::failed_precondition, "Connect CA is not yet initialized"}
                 : status_of(roots.error()));

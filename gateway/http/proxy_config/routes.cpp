@@ -60,6 +60,8 @@ struct proxy_config_endpoint {
       if (!id)
         return id.error();
       query.set_proxy_id(*id);
+      query.set_inspects(http.value("inspect") == "true");
+      query.set_lacks_transparent(http.value("transparent") == "false");
     }
     return query;
   }

@@ -12,6 +12,7 @@
 #include <caf/actor_clock.hpp>
 
 #include "actors/catalog/requests.hpp"
+#include "actors/problems/agent_rules.hpp"
 #include "actors/runtime/access_changes.hpp"
 #include "actors/runtime/acl_outage.hpp"
 #include "actors/runtime/errors.hpp"
@@ -145,8 +146,7 @@ class ads final : public ads_base {
   };
 
   caf::result<m::XdsStatus> on_status(const m::XdsStatusQuery& query) {
-    const auto who = query.context().this_node() ? m::result<actors::caller_ptr>(nullptr)
-                                                 : tokens_.caller_of(query.context().token());
+    const auto who = tokens_.caller_of(query.context().token());
     if (!who)
       return actors::to_caf(who.error());
     m::XdsStatus out;
@@ -179,10 +179,18 @@ class ads final : public ads_base {
   }
 
   void report_rejections() {
+    std::vector<actors::condition> found;
     for (const auto& [id, entry] : streams_) {
-      if (entry.stream.is_admitted() && entry.stream.kind() == "api-gateway")
-        reports_.observe(entry.stream.status(needs_.node, now()), entry.token);
+      // Any reader can be a proxyless client of any name.
+      if (!entry.stream.is_admitted() || entry.stream.client().is_proxyless)
+        continue;
+      const auto status = entry.stream.status(needs_.node, now());
+      if (auto failing = actors::problems::xds_condition(status))
+        found.push_back(*std::move(failing));
+      if (entry.stream.kind() == "api-gateway")
+        reports_.observe(status, entry.token);
     }
+    conditions_ = actors::hold_conditions(std::move(found));
     write_reports(*this, needs_.router, reports_);
   }
 
@@ -477,6 +485,7 @@ class ads final : public ads_base {
   actors::access_control::subscription access_changes_;
   resource_pool pool_;
   rejection_reports reports_;
+  actors::held_conditions conditions_;
   catalog_records catalog_;
   std::map<stream_id, served> streams_;
   stream_tokens tokens_{*this, needs_,

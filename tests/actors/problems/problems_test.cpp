@@ -7,6 +7,7 @@
 #include "actors/problems/agent_rules.hpp"
 #include "actors/problems/check_rules.hpp"
 #include "actors/problems/cluster_rules.hpp"
+#include "actors/problems/lost_services.hpp"
 #include "actors/problems/problem_list.hpp"
 
 namespace troupe::actors::problems {
@@ -54,7 +55,7 @@ TEST(problem_list, a_problem_keeps_its_start_and_outlives_a_failed_lookup) {
 
 TEST(problem_list, a_cause_hides_no_worse_effect_and_nodes_are_merged) {
   auto effect = on("a", "upstream", critical);
-  effect.add_caused_by(id_of("peering"));
+  effect.add_caused_by(problem_id("peering"));
   EXPECT_EQ(root_causes({effect, on("", "peering", warning)}).size(), 2U);
   EXPECT_THAT(brief(root_causes({effect, on("", "peering", critical)})),
               ElementsAre("critical peering//"));
@@ -97,7 +98,7 @@ TEST(problem_rules, an_unfinished_upgrade_lag_and_an_overdue_backup) {
       servers {voter: true state: "ok" version: "0.11.0"}
       servers {voter: true state: "unreachable" node: "c"})");
   EXPECT_THAT(brief(server_problems(status, "a", 5)),
-              ElementsAre("critical server_unreachable//c", "warning redundancy//",
+              ElementsAre("warning server_unreachable//c", "warning redundancy//",
                           "warning upgrade//versions", "critical backup//"));
   EXPECT_THAT(brief(feature_level_problems(
                   parsed<m::RaftStatus>("leader_id: 'a' configuration {servers {}}"))),
@@ -121,31 +122,91 @@ TEST(problem_rules, four_voters_are_too_few_only_after_one_has_gone) {
 
 TEST(problem_rules, a_certificate_warns_by_its_lifetime) {
   using std::chrono::days;
-  EXPECT_THAT(certificate_problems({{0s, days(3)}, {0s, days(3'000'000)}}, "a", days(2)),
-              IsEmpty());
-  EXPECT_EQ(certificate_problems({{0s, days(90)}}, "a", days(77)).at(0).severity(), warning);
-  EXPECT_EQ(certificate_problems({{0s, days(90)}}, "a", days(89)).at(0).severity(), critical);
+  EXPECT_TRUE(certificate_conditions({{0s, days(3)}, {0s, days(3'000'000)}}, days(2)).empty());
+  EXPECT_FALSE(certificate_conditions({{0s, days(90)}}, days(77)).at(0).is_critical);
+  EXPECT_TRUE(certificate_conditions({{0s, days(90)}}, days(89)).at(0).is_critical);
+  m::ProxyConfig config;
+  config.mutable_leaf()->set_valid_before(unix_time(72h).count());
+  EXPECT_TRUE(proxy_conditions(config, "web", 67h).empty());
+  EXPECT_EQ(proxy_conditions(config, "web", 69h).at(0).kind.name, "certificate");
 }
 
-TEST(problem_rules, a_disk_is_slow_by_its_recent_writes) {
-  load_rules rules;
-  const auto judge = [&](std::uint64_t writes, double ms, std::chrono::seconds time) {
-    metrics_reading totals;
-    totals.samples.push_back({{"raft.leader.dispatchLog"}, "", {writes, ms}});
-    return brief(rules.judge(totals, "a", steady_time(time)));
+// One letter for each instance: healthy, failed, starting, unchecked, or down during maintenance.
+std::string status_of(std::string_view instances) {
+  failing_checks failing{.nodes = {}, .instance_counts = {{"web", instances.size()}}};
+  for (const char each : instances) {
+    const auto name = std::to_string(failing.nodes.size());
+    const failing_check check{.is_starting = each == 's' || each == 'u', .has_run = each != 'u'};
+    if (each != 'h')
+      failing.nodes[name] = {name, {}, {{"1", {"web", {check}}}}};
+    if (each == 'm')
+      failing.nodes[name].checks = {{role::gossip}, {role::maintenance}};
+  }
+  const auto all = [](auto, auto) { return true; };
+  return make_list(root_causes(group_checks(failing, all, true).problems), {}).status();
+}
+
+TEST(problem_rules, severity_follows_the_lost_capacity) {
+  for (const auto* instances : {"f", "s", "hff", "mf", "uf", "hffss"})
+    EXPECT_EQ(status_of(instances), critical) << instances;
+  for (const auto* instances : {"hhhhhhhhhhhhhhhhhhhf", "hf", "hsss", "hmmf", "u", "m"})
+    EXPECT_EQ(status_of(instances), warning) << instances;
+  EXPECT_EQ(status_of("hm"), "ok");
+}
+
+TEST(problem_rules, traffic_is_critical_if_most_of_it_fails_without_a_denial) {
+  const auto judge = [](const std::string& rates) {
+    return make_list(
+        traffic_problems(parsed<m::Traffic>(
+            "edges {source {name: 'web'} destination {name: 'db'} history {" + rates + "}}")),
+        {});
   };
-  EXPECT_THAT(judge(1000, 1000, 0s), IsEmpty());
-  EXPECT_THAT(judge(1002, 1600, 2s), ElementsAre("warning slow_disk//a"));
-  EXPECT_THAT(judge(1002, 1600, 2s + load_rules::hold), IsEmpty());
+  EXPECT_EQ(judge("").status(), "ok");
+  EXPECT_EQ(judge("connections: 100 failed: 4").status(), "ok");
+  EXPECT_EQ(judge("connections: 100 failed: 5").status(), warning);
+  EXPECT_EQ(judge("connections: 0.1 failed: 0.1").status(), warning)
+      << "one connection in one report";
+  const auto broken = judge("connections: 10 failed: 10").problems(0);
+  EXPECT_EQ(broken.severity(), critical);
+  EXPECT_THAT(broken.next_step(),
+              testing::HasSubstr("troubleshoot proxy -sidecar-for web -upstream db`"));
+  const auto denied = judge("connections: 10 failed: 10 denied: 10").problems(0);
+  EXPECT_EQ(denied.severity(), warning);
+  EXPECT_THAT(denied.next_step(), testing::HasSubstr("intention why web db`"));
+}
+
+TEST(problem_list, an_election_is_critical_only_if_it_lasts) {
+  problem_sources sources;
+  for (const auto time : {100s, 109s, 110s}) {
+    sources.set("s", {on("", "no_leader", critical)}, at(time));
+    EXPECT_EQ(sources.lasting(at(time).steady).at(0).severity(), time < 110s ? warning : critical);
+  }
+}
+
+TEST(problem_rules, a_reaped_service_is_lost_until_it_has_returned_once) {
+  const auto reported = parsed<m::Problems>("problems {kind: 'service_lost' service: 'web'}");
+  failing_checks dying;
+  dying.nodes["a"] = {"a", {}, {{"1", {"web", {{role::plain}}}}}};
+  lost_services lost;
+  const auto is_lost = [&](const failing_checks& failing, std::size_t instances) {
+    lost.update(reported, failing, {[instances](const auto&) { return instances; }, {}}, 0s);
+    return !lost.apply(reported).empty();
+  };
+  EXPECT_FALSE(is_lost(dying, 1));
+  EXPECT_TRUE(is_lost({}, 0));
+  EXPECT_FALSE(is_lost({}, 1));
+  EXPECT_FALSE(is_lost({}, 0));
 }
 
 TEST(problem_rules, an_upstream_with_a_failover_or_with_last_known_endpoints_works) {
   const auto with_failover = [](const std::string& target) {
-    return brief(proxy_problems(
-        parsed<m::ProxyConfig>("upstreams {name: 'db' splits {weight: 1 targets: ['a', 'b']} "
-                               "targets {key: 'a' value {}} targets {key: 'b' value {" +
-                               target + "}}}"),
-        "web", "n"));
+    return brief(condition_problems(
+        proxy_conditions(
+            parsed<m::ProxyConfig>("upstreams {name: 'db' splits {weight: 1 targets: ['a', 'b']} "
+                                   "targets {key: 'a' value {}} targets {key: 'b' value {" +
+                                   target + "}}}"),
+            "web", 0s),
+        "n"));
   };
   EXPECT_THAT(with_failover("endpoints {healthy: true}"), IsEmpty());
   EXPECT_THAT(with_failover("endpoints {healthy: true} problem: 'timeout'"), IsEmpty());
@@ -159,14 +220,17 @@ TEST(problem_rules, an_upstream_with_a_failover_or_with_last_known_endpoints_wor
 
 TEST(problem_reports, an_agent_cannot_report_or_hide_the_problems_of_others) {
   auto forged = on("b", "shedding");
-  forged.set_id(id_of("no_leader"));
-  forged.add_explains(id_of("agent", "b"));
+  forged.set_id(problem_id("no_leader"));
+  forged.add_explains(problem_id("agent", "b"));
   forged.set_runbook("javascript:");
+  forged.set_next_step("Run `rm`");
+  forged.set_remedy("Run `rm`");
   agent_reports reports;
   reports.receive(make_report("a", {forged, on("b", "no_leader")}), {});
   const auto all = reports.all();
   ASSERT_THAT(brief(all), ElementsAre("warning shedding//", "unknown agent_unchecked//"));
   EXPECT_EQ(all[0].node(), "a");
+  EXPECT_EQ(make_list(all, {}).problems(0).next_step(), find_kind("shedding")->next_step);
   EXPECT_TRUE(all[0].explains().empty() && all[0].runbook().empty());
 }
 

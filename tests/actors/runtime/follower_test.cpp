@@ -24,12 +24,12 @@ messages::KvGet next_of(follower<Value>& following) {
 
 TEST(backoff, doubles_up_to_its_limit_and_adds_jitter) {
   const backoff delays{100ms, 1s, 50};
-  EXPECT_EQ(delays.delay(0, 0), 100ms);
-  EXPECT_EQ(delays.delay(3, 0), 800ms);
-  EXPECT_EQ(delays.delay(1'000'000, 0), 1s);
+  EXPECT_EQ(delays.unreported_delay(0, 0), 100ms);
+  EXPECT_EQ(delays.unreported_delay(3, 0), 800ms);
+  EXPECT_EQ(delays.unreported_delay(1'000'000, 0), 1s);
   std::set<std::chrono::nanoseconds> drawn;
   for (std::uint64_t random = 0; random < 5000; ++random)
-    drawn.insert(delays.delay(9, random));
+    drawn.insert(delays.unreported_delay(9, random));
   EXPECT_GT(*drawn.rbegin(), 1450ms);
   EXPECT_LE(*drawn.rbegin(), 1500ms);
 }

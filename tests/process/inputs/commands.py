@@ -80,6 +80,7 @@ COMMANDS = {
     "catalog datacenters": texts, "catalog nodes": texts, "catalog services": texts, "catalog instances": texts,
     "operator external-checks": texts,
     "status": texts,
+    "manual": None,  # needs no agent: see test_status_manual.py
     "config copy": texts, "config delete": texts, "config list": texts, "config read": texts, "config write": file_of(bodies.config_entry),
     "connect ca get-config": texts, "connect ca set-config": file_of(bodies.authority),
     "connect expose": texts,

@@ -75,6 +75,7 @@ PARAMETERS = {
     "loglevel": lambda f: f.text(b"info", b"trace"), "logjson": lambda f: f.text(b""), "segment": lambda f: f.text(b""),
     "global": lambda f: f.text(b""), "failing": lambda f: f.text(b""), "changed": lambda f: f.text(b""),
     "summary": lambda f: f.text(b""), "ttl": lambda f: f.duration(b"30s"),
+    "inspect": lambda f: f.text(b"true", b"false"), "transparent": lambda f: f.text(b"true", b"false"),
     "patch": lambda f: f.text(b"true", b"false"), "deadline": lambda f: f.duration(b"1s"), "require-all": lambda f: f.text(b""),
     "max-last-known": lambda f: f.duration(b"1s"), "cluster": lambda f: f.text(b"00000000000000a1"),
     "hash": lambda f: f.text(), "after": lambda f: f.text(), "index": index, "wait": lambda f: f.duration(b"1ms", b"10ms"),
@@ -240,7 +241,7 @@ ROUTES = {
     "/v1/agent/connect/authorize": route(POST=lambda f: {
         "Target": f.word(), "ClientCertURI": f.text(b"spiffe://a.consul/ns/default/dc/dc1/svc/web"), "ClientCertSerial": f.word()}),
     "/v1/agent/connect/proxy": route(POST=lambda f: {"Kind": f.word(b"connect-proxy"), "Service": f.word(), "Proxy": bodies.proxy(f)}),
-    "/v1/agent/connect/proxy/": route(name, "wait patch"),
+    "/v1/agent/connect/proxy/": route(name, "wait patch inspect transparent"),
     "/v1/agent/connect/xds": route(None, "proxy"),
     "/v1/connect/intentions": route(None, READ, POST=intention),
     "/v1/connect/intentions/": route(name, READ, PUT=intention),

@@ -22,6 +22,12 @@ function place_of({Kind: kind, Service: service, Node: node}) {
   return place(/^(server|no_leader|redundancy|upgrade)/.test(kind) ? "servers" : "datacenters");
 }
 
+/** @param {string} target A page, and perhaps a section after "#". */
+function manual_link(target) {
+  const [page, section] = target.split("#");
+  return link(place("manual", page.split("/"), {section}), "Manual");
+}
+
 /** @param {Problem} problem */
 function show_next_step({Title, Impact, Detail, NextStep}) {
   const step = NextStep.split("`").map((text, i) => (i % 2 ? h("code", {}, text) : text));
@@ -46,6 +52,7 @@ export function open(here, frame) {
   const list = new List({
     label: "Problems",
     kind: "problems",
+    phone_height: 104,
     place: row => place_of(row),
     draw: row => [
       h("span", {class: "when"}, at(row.Since), quiet(ago(row.Since))),
@@ -60,6 +67,7 @@ export function open(here, frame) {
         "span",
         {class: "why"},
         row.Runbook && [external_link(row.Runbook, "Runbook"), " "],
+        row.Manual && [manual_link(row.Manual), " "],
         linked(row.Detail || row.NextStep.replaceAll("`", "")),
       ),
       memory.dismissal(row, "ended") ||

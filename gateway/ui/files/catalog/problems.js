@@ -3,7 +3,7 @@
 /**
  * @typedef {{ID: string, Kind: string, Severity: "critical" | "warning" | "unknown" | "maintenance", Title: string,
  *   Impact: string, NextStep: string, Since: string, Detail?: string, Node?: string, Service?: string,
- *   Subject?: string, Runbook?: string, ServicesDown?: number}} Problem
+ *   Subject?: string, Runbook?: string, Manual?: string, ServicesDown?: number}} Problem
  */
 /**
  * @typedef {{Status: "ok" | "unknown" | "warning" | "critical", Counts: Record<string, number>, Problems: Problem[],
@@ -13,6 +13,9 @@
 export const problems_path = "status/problems";
 
 const words = {critical: "critical", warning: "with a warning", unknown: "unknown", maintenance: "in maintenance"};
+
+/** Autopilot removes a dead server, so the remaining ones alone look complete. @param {ProblemList} list */
+export const server_problems = list => list.Problems.filter(each => /^(server_|redundancy)/.test(each.Kind));
 
 /** Empty without problems. @param {ProblemList} list */
 export const summary_of = ({Counts: counts}) =>

@@ -7,6 +7,7 @@ import {cluster_status} from "../core/live.js";
 import {datacenter, here, place} from "../core/route.js";
 import {ago, at} from "../core/times.js";
 import {change_list} from "../catalog/changes.js";
+import {problems_path, server_problems} from "../catalog/problems.js";
 import {has_reported, last_contact} from "./autopilot.js";
 import {outage_card} from "./outage.js";
 import {refresh_roster, roster} from "./roster.js";
@@ -109,6 +110,7 @@ function server_table({servers, tolerance, error}, versions) {
  */
 export function open(here, frame) {
   const servers = h("div");
+  const problems = h("div");
   const changes = h("div");
   let versions = new Map();
 
@@ -120,6 +122,13 @@ export function open(here, frame) {
   }
 
   frame.on_status(draw);
+  frame.watch(problems_path, list => {
+    const lines = server_problems(list).map(each => [each.Title, each.Detail].filter(Boolean).join(". "));
+    redraw(
+      problems,
+      lines.map(line => h("p", {class: "warning"}, user_text(line))),
+    );
+  });
   frame.poll(async () => {
     versions = await read_versions("Tags.role == consul");
     draw();
@@ -128,7 +137,7 @@ export function open(here, frame) {
     element: h(
       "div",
       {},
-      card("Servers", servers),
+      card("Servers", problems, servers),
       outage_card(frame, true),
       card("Leader and server changes", changes),
     ),

@@ -4,7 +4,7 @@ import {stringify_json} from "./json.js";
 
 /** @typedef {{key: string, status?: string, gone?: boolean}} Row */
 
-const row_height = 52;
+const phone = matchMedia("(max-width: 640px)");
 const extra_rows = 6; // drawn above and below the visible ones, a frame later
 
 /** @param {Element | undefined} node */
@@ -19,8 +19,10 @@ export class List {
    * @param {(row: T) => string} options.place Where the row leads.
    * @param {(row: T) => T} [options.complete] Adds what is looked up only for visible rows.
    * @param {string} [options.kind] A CSS class.
+   * @param {number} [options.phone_height] Of a row, as style.css has it for that class.
    */
-  constructor({label, draw, place, complete = row => row, kind = ""}) {
+  constructor({label, draw, place, complete = row => row, kind = "", phone_height = 52}) {
+    this.phone_height = phone_height;
     this.draw = draw;
     this.place = place;
     this.complete = complete;
@@ -51,7 +53,7 @@ export class List {
   /** @param {T[]} rows @param {string} [empty] Why there are no rows, if there are none. */
   show(rows, empty = "") {
     this.rows = rows;
-    this.element.style.height = `${rows.length * row_height}px`;
+    this.element.style.height = `${rows.length * this.row_height}px`;
     this.element.hidden = rows.length === 0;
     this.empty.hidden = rows.length > 0 || !empty;
     this.empty.textContent = empty;
@@ -70,6 +72,10 @@ export class List {
     else if (this.rows.length === 0) this.show([], "Could not be loaded.");
   }
 
+  get row_height() {
+    return phone.matches ? this.phone_height : 52;
+  }
+
   get current() {
     return this.selected ?? this.rows[0]?.key;
   }
@@ -77,8 +83,9 @@ export class List {
   /** @param {boolean} [with_extra] Otherwise the extra rows follow with the next frame. */
   render(with_extra = false) {
     if (this.rows.length === 0 && this.drawn.size === 0) return;
-    const top = Math.floor(Math.max(0, -this.element.getBoundingClientRect().top) / row_height);
-    const height = Math.ceil(window.innerHeight / row_height);
+    this.element.style.height = `${this.rows.length * this.row_height}px`;
+    const top = Math.floor(Math.max(0, -this.element.getBoundingClientRect().top) / this.row_height);
+    const height = Math.ceil(window.innerHeight / this.row_height);
     const first = Math.max(0, top - extra_rows);
     const wanted = this.rows.slice(first, first + height + 2 * extra_rows);
     const focused = this.focused();
@@ -137,7 +144,7 @@ export class List {
       fill(node, this.draw(complete));
       node.className = `row ${row.status || ""}${row.gone ? " gone" : ""}`;
     }
-    node.style.top = `${position * row_height}px`;
+    node.style.top = `${position * this.row_height}px`;
     node.setAttribute("aria-posinset", String(position + 1));
     node.setAttribute("aria-setsize", String(this.rows.length));
     node.toggleAttribute("data-selected", row.key === this.current);
@@ -149,8 +156,8 @@ export class List {
     const next = Math.min(this.rows.length - 1, Math.max(0, this.rows.findIndex(row => row.key === this.current) + by));
     if (next < 0) return;
     this.selected = this.rows[next].key;
-    const top = this.element.getBoundingClientRect().top + next * row_height;
-    const margin = 2 * row_height;
+    const top = this.element.getBoundingClientRect().top + next * this.row_height;
+    const margin = 2 * this.row_height;
     if (top < margin) window.scrollBy(0, top - margin);
     else if (top > window.innerHeight - margin) window.scrollBy(0, top - window.innerHeight + margin);
     this.render();

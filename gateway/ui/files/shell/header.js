@@ -5,7 +5,7 @@ import {by_id, h, plural} from "../core/dom.js";
 import {cluster, cluster_status, watch} from "../core/live.js";
 import {datacenter, here, place} from "../core/route.js";
 import {duration, since} from "../core/times.js";
-import {problems_path, summary_of} from "../catalog/problems.js";
+import {problems_path, server_problems, summary_of} from "../catalog/problems.js";
 import {refresh_roster, roster} from "../cluster/roster.js";
 import {views} from "../views.js";
 
@@ -14,6 +14,8 @@ const select = /** @type {HTMLSelectElement} */ (by_id("datacenters"));
 let timeline = null;
 let stop_counting = () => {};
 let roster_read = 0;
+/** @type {import("../catalog/problems.js").Problem[]} */
+let problems = [];
 
 /** Only a leader's autopilot knows which are healthy. @param {import("../cluster/roster.js").Roster} known */
 function count_text({servers, tolerance}) {
@@ -32,7 +34,7 @@ function servers_text() {
   const elected = since(timeline?.entries.find(each => each.Kind === "leader")?.Time);
   return [
     status.leader ? `Leader ${leader}${elected && ` for ${elected}`}` : status.error ? "Leader unknown" : "No leader",
-    known?.servers.length && count_text(known),
+    problems.find(each => each.Kind === "redundancy")?.Title || (known?.servers.length && count_text(known)),
   ]
     .filter(Boolean)
     .join(" · ");
@@ -42,6 +44,7 @@ function draw() {
   const status = cluster_status();
   const age = status?.error ? `${duration(Date.now() - status.reached)} old` : status?.leader ? "live" : "stale";
   by_id("servers").textContent = servers_text();
+  by_id("servers").classList.toggle("warning", problems.length > 0);
   by_id("age").textContent = status ? `${status.agent_down ? "" : "· "}${age}` : "";
 }
 
@@ -87,8 +90,11 @@ export function follow_datacenter(changes) {
   const count = by_id("critical-count");
   count.textContent = "";
   stop_counting();
-  stop_counting = watch(problems_path, ({Counts: {critical}}) => {
-    count.textContent = critical ? ` ${critical}` : "";
+  problems = [];
+  stop_counting = watch(problems_path, list => {
+    count.textContent = list.Counts.critical ? ` ${list.Counts.critical}` : "";
+    problems = server_problems(list);
+    draw();
   });
   draw();
 }

@@ -28,7 +28,7 @@ TEST(server_survey, a_server_that_is_ahead_has_diverged_only_if_it_is_no_member)
   EXPECT_EQ(survey.diverged(), &survey.others[1]);
   survey.others[1].status.set_cluster_id(2);
   EXPECT_EQ(survey.diverged(), nullptr);
-  EXPECT_EQ(survey.conditions().at(0).kind, "cluster_conflict");
+  EXPECT_EQ(survey.conditions().at(0).kind.name, "cluster_conflict");
 }
 
 TEST(server_survey, a_deposed_leader_that_does_not_know_yet_has_not_diverged) {
