@@ -153,3 +153,10 @@ def test_eleven_consecutive_seeds_have_every_operation():
 def test_an_agent_whose_reads_keep_failing_must_list_a_problem(at, listed, expected):
     reads = [event("default read", start, start > 16) for start in range(0, 24, 2)]
     assert violates(problems.failures_are_admitted, *reads, event("problems", at, listed)) == expected
+
+
+@pytest.mark.parametrize(("kind", "good", "bad"), [("lookup", 0, None), ("traffic", True, False)])
+@pytest.mark.parametrize(("at", "listed", "expected"), [(14, [], False), (17, [], True), (17, ["dns"], False), (23, [], False)])
+def test_an_agent_with_any_failing_probe_must_list_a_problem(kind, good, bad, at, listed, expected):
+    probes = [event(kind, start, good if start > 20 else bad) for start in range(0, 30, 2)]
+    assert violates(problems.failed_probes_are_listed, *probes, event("problems", at, listed)) == expected

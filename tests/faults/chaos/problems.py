@@ -2,6 +2,7 @@
 
 import contextlib
 import itertools
+import shutil
 
 from faults.chaos.api import RECOVERY_SECONDS, Api, summary
 from faults.chaos.checks import SERVERS, Verdict
@@ -9,6 +10,8 @@ from faults.chaos.workers import Worker
 from support.problems import PATH, list_when, problem
 
 LASTING_SECONDS = 9
+PROBE_SECONDS = 15
+PROBE_GAP_SECONDS = 5  # after a longer one, nothing says that it kept failing
 
 
 def is_intended(found):
@@ -31,6 +34,7 @@ def watchers(node, history):
             return
         listed = {(each["Kind"], each.get("Subject")) for each in response.json()["Problems"] if not is_intended(each)}
         history.record("problems", start, node.label, "server" if node.is_server else "client", value=listed)
+
         if not listed and not is_served:  # the periodic reads may miss the time between two outages
             read(lists)
 
@@ -44,8 +48,11 @@ def wait_until_listed(node, kind, **fields):
 
 def wait_until_empty(topology):
     def is_empty(found):
-        return all(map(is_intended, found["Problems"]))
+        # A share of failed connections describes the whole last minute.
+        return all(is_intended(each) or (each["Kind"], each["Severity"]) == ("traffic", "warning") for each in found["Problems"])
 
+    for node in topology.nodes:  # the next step of damaged_data
+        shutil.rmtree(node.disk / "data/damaged", ignore_errors=True)
     for node in topology.nodes:
         with contextlib.closing(Api(node, 10)) as api:
             list_when(api, is_empty, "?dc=*", token=None, seconds=RECOVERY_SECONDS)
@@ -88,3 +95,31 @@ def failures_are_admitted(history):
             during = [each for each in lists[node,] if failed[0].start + LASTING_SECONDS < each.start and each.end < failed[-1].start]
             verdict.report(f"{node} lists no problem", [each for each in during if not each.value], failed[0], failed[-1])
     return verdict
+
+
+def failing_series(probes):
+    series = []
+    for each in probes:
+        has_failed = each.value is None or each.value is False
+        if series and (not has_failed or each.start - series[-1].end > PROBE_GAP_SECONDS):
+            yield series
+            series = []
+        if has_failed:
+            series.append(each)
+    if series:
+        yield series
+
+
+def failed_probes_are_listed(history):
+    verdict = Verdict(5, f"if any probe has failed for {PROBE_SECONDS} s, its agent's status is not OK")
+    lists = history.grouped("problems", "node")
+    for kind in ("lookup", "traffic", "request", "renewal"):
+        for (node, via, _), probes in history.grouped(kind, "node", "via", "subject").items():
+            verdict.judged[node] += len(probes)
+            for failed in failing_series(probes):
+                during = [each for each in lists[node,] if failed[0].start + PROBE_SECONDS < each.start and each.end < failed[-1].start]
+                verdict.report(f"{node} is OK while {kind} {via} fails", [each for each in during if not each.value], failed[0], failed[-1])
+    return verdict
+
+
+CHECKS = faults_are_listed, failures_are_admitted, failed_probes_are_listed

@@ -50,7 +50,7 @@ class Run:
         except Exception:  # the history so far often has the cause
             self.errors.append(traceback.format_exc())
         self.errors += [worker.failure for worker in self.workers if worker.failure]
-        self.verdicts += [check(self.history) for check in (*CHECKS, problems.faults_are_listed, problems.failures_are_admitted)]
+        self.verdicts += [check(self.history) for check in (*CHECKS, *problems.CHECKS)]
         for verdict in self.verdicts:
             if sources := lacks_evidence(verdict, at_least=len(self.episodes) // 2 + 1):
                 self.errors.append(f"too little evidence that {verdict.claim}: {sources}")
