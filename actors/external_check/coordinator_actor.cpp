@@ -9,11 +9,11 @@
 
 #include "actors/external_check/coordinator_core.hpp"
 #include "actors/external_check/requests.hpp"
-#include "actors/problems/reaped_instance.hpp"
 #include "actors/rpc/writes.hpp"
 #include "actors/runtime/errors.hpp"
 #include "actors/runtime/next_tick.hpp"
 #include "actors/runtime/own_request.hpp"
+#include "actors/runtime/reaped_instance.hpp"
 #include "actors/runtime/spawn_metered.hpp"
 #include "actors/runtime/state_changes.hpp"
 #include "actors/telemetry/log.hpp"
@@ -189,10 +189,10 @@ class coordinator_state {
       const auto& instance = operation.service().service();
       log::info("external checks: deregistering critical service {} of node {}", instance.id(),
                 operation.service().node());
-      auto lost = problems::reaped_instance(instance.service(), instance.id());
+      auto lost = reaped_instance(instance.service(), instance.id());
       lost.subject = instance.service();
       lost.remedy = "external_service";
-      raise_condition(std::move(lost), problems::lost_service_lifetime);
+      raise_condition(std::move(lost), lost_service_lifetime);
     }
     update_catalog();
   }

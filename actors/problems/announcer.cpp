@@ -34,7 +34,7 @@ void log_changes(const problem_set& before, const problem_set& now) {
                 each.detail().empty() ? "" : ". ", next_step_of(*find_kind(each.kind()), each));
   }
   for (const auto& [id, each] : ended)
-    log::info("agent: {} has ended: {}", each->kind(), each->title());
+    log::info("agent: {} is resolved: {}", each->kind(), each->title());
 }
 
 }  // namespace troupe::actors::problems

@@ -219,7 +219,7 @@ std::vector<condition> proxy_config_core::conditions(time_point now,
     const auto& service = identity_of(*find_local(id));
     found.push_back(
         problems::stale_proxy(id, service, "has stopped fetching its configuration",
-                              "It has exited, its token has ended, or it cannot reach its agent"));
+                              "It has exited, its token is invalid, or it cannot reach its agent"));
     found.back().caused_by = {problem_id("service_check", {}, service),
                               problem_id("maintenance", agent_.node),
                               problem_id("maintenance", agent_.node, service)};

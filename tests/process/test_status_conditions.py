@@ -34,7 +34,7 @@ def test_a_failed_reload_is_listed_logged_and_counted_until_one_succeeds(agents,
     (tmp_path / "typo.hcl").unlink()
     agent.process.send_signal(signal.SIGHUP)
     all_clear(agent)
-    logs(agent, "agent: reload has ended")
+    logs(agent, "agent: reload is resolved")
 
 
 @pytest.mark.parametrize("role", ["server", "client"])

@@ -1,10 +1,10 @@
 // What the catalog does not show: rejected updates, and instances that were reaped.
 #include "actors/acl/requests.hpp"
 #include "actors/agent/registry/local_registry_actor_state.hpp"
-#include "actors/problems/reaped_instance.hpp"
 #include "actors/rpc/writes.hpp"
 #include "actors/runtime/errors.hpp"
 #include "actors/runtime/own_request.hpp"
+#include "actors/runtime/reaped_instance.hpp"
 #include "messages/catalog/check_ids.hpp"
 
 namespace troupe::actors {
@@ -157,7 +157,7 @@ void local_registry_state::report_rejections(bool was_compared) {
 // A round ahead of the reaping, so that the servers have the report when the outage leaves the
 // catalog.
 void local_registry_state::report_reaped() {
-  constexpr std::size_t services_max = 50;  // half of a report
+  constexpr std::size_t reaped_services_max = 50;  // half of a report
   constexpr std::chrono::seconds report_margin{5};
   auto due = state_->to_be_reaped(reap_due_ + report_margin);
   std::erase_if(due, [this](const auto& id) {
@@ -170,14 +170,13 @@ void local_registry_state::report_reaped() {
   });
   for (const auto& id : due) {
     const auto& service = state_->find_service(id)->service();
-    if (reaped_.size() == services_max && !reaped_.contains(service))
+    if (reaped_.size() == reaped_services_max && !reaped_.contains(service))
       reaped_.erase(std::ranges::min_element(reaped_, {},
                                              [](const auto& each) { return each.second.until; }));
-    auto reaped = problems::reaped_instance(service, id);
+    auto reaped = reaped_instance(service, id);
     reaped.subject = id;
     reaped.title += ", on {node}";
-    reaped_[service] = {id, now() + problems::lost_service_lifetime,
-                        hold_conditions({std::move(reaped)})};
+    reaped_[service] = {id, now() + lost_service_lifetime, hold_conditions({std::move(reaped)})};
   }
 }
 

@@ -292,7 +292,7 @@ int share_dns_token(const command& self, const texts& args, const terminal& with
           ? "Agents share no DNS token\n"
           : fmt::format(
                 "Enrolled agents without acl.tokens.dns fetch the token {} within about 10 s.\n"
-                "Whoever reaches their DNS port can look up all services and nodes.\n",
+                "Any client of their DNS port can look up all services and nodes.\n",
                 accessor));
   return 0;
 }

@@ -148,9 +148,10 @@ void check_ports(const api_client& client, const std::string& id, diagnosis& to)
     return to.skip("Port conflicts: " + excerpt(answer.error().detail), "Run this again.");
   const auto problem = text_at(object_at(object_of(answer->body), "_proxy:" + id), "Notes");
   if (!problem.empty())
-    to.fail("The agent marks the proxy critical: " + excerpt(problem),
-            "Correct what it names. For an ended token or a port that is taken, register it again "
-            "with another.");
+    to.fail(
+        "The agent marks the proxy critical: " + excerpt(problem),
+        "Correct what it names. For an invalid token or a port that is taken, register it again "
+        "with another.");
 }
 
 void check_origin(const messages::ProxyConfig& config, diagnosis& to) {
@@ -158,7 +159,7 @@ void check_origin(const messages::ProxyConfig& config, diagnosis& to) {
     return to.pass("These checks use the running proxy's configuration and permissions");
   if (config.inspected() == "disconnected")
     to.fail("It has stopped fetching its configuration from the agent",
-            "Start it. If it runs, its log says why: its token may have ended.");
+            "Start it. If it runs, its log says why: its token may be invalid.");
   else if (config.inspected() == "hidden")
     to.skip("The running proxy's configuration and permissions",
             "Use the proxy's token, or one that may also read all services and nodes, and for a "

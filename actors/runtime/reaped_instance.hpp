@@ -3,11 +3,11 @@
 
 #include "actors/runtime/conditions.hpp"
 
-namespace troupe::actors::problems {
+namespace troupe::actors {
 
 inline constexpr std::chrono::hours lost_service_lifetime{1};
 
-// Only the servers know whether it was the last one: see lost_services.
+// Only the servers know whether it was the last one: see problems/lost_services.
 inline condition reaped_instance(const std::string& service, const std::string& id) {
   return {.kind = "service_lost",
           .title = service + " has lost its last instance",
@@ -17,4 +17,4 @@ inline condition reaped_instance(const std::string& service, const std::string& 
           .service = service};
 }
 
-}  // namespace troupe::actors::problems
+}  // namespace troupe::actors
