@@ -142,12 +142,22 @@ void history_core::note_own_claim(const report& from, instant now) {
   ran_beside_.clear();
 }
 
+namespace {
+
+// An agent that was down may learn of a rollback after the operator has acknowledged it.
+instant rollback_notice_time(const report& from, std::uint64_t known_claim, instant now) {
+  return from.is_adopted && from.claim > known_claim ? instant() : now;
+}
+
+}  // namespace
+
 event history_core::observe_branch(const report& from, instant now) {
   if (!from.is_live())  // it may be the one with the lost writes
     return event::none;
   if (is_same_term(from.log, known_.log)) {  // the same leader has resumed from a memory image
+    const auto notice = rollback_notice_time(from, known_.claim, now);
     start_at(from);
-    return roll_back(now);
+    return roll_back(notice);
   }
   if (!branch_ || from.claim > branch_->latest.claim)
     branch_ = {.latest = from, .first_seen = now};
@@ -177,8 +187,9 @@ event history_core::decide_branch(instant began, instant now) {
   const milliseconds wait = log_heard_at_ >= began ? election_wait_ : connect_wait;
   if (branch_->ran_beside || began < std::max(branch_->first_seen, log_live_at_) + wait)
     return event::none;
+  const auto notice = rollback_notice_time(branch_->latest, known_.claim, now);
   start_at(report(branch_->latest));
-  return roll_back(now);
+  return roll_back(notice);
 }
 
 event history_core::roll_back(instant now) {

@@ -126,6 +126,17 @@ TEST(history_core, a_branch_that_is_gone_at_the_survey_causes_a_refetch_but_prov
   }
 }
 
+TEST(history_core, a_rollback_that_was_already_adopted_causes_a_refetch_but_no_notice) {
+  for (const std::uint64_t claim : {5U, 80U}) {
+    history_core core;
+    core.observe({.of = {1, 0}, .claim = 5, .is_adopted = true, .log = {90, 50, 1}}, 1h);
+    for (const auto now : {2h + 1s, 2h + 3s})
+      core.observe({.of = {1, 0}, .claim = claim, .is_adopted = true, .log = {95, 70, 2}}, now);
+    EXPECT_EQ(core.on_survey(2h + 3s, 2h + 3s), event::rolled_back);
+    EXPECT_EQ(core.rolled_back_at() == instant(), claim == 80);
+  }
+}
+
 TEST(history_core, a_survivor_without_a_quorum_has_not_run_beside_the_recovery) {
   auto core = server_core();
   core.observe({.of = {1, 0}, .claim = 5}, 1h);
