@@ -7,6 +7,7 @@
 #include <fmt/format.h>
 
 #include "messages/extensions/authz_rules.hpp"
+#include "messages/extensions/extension.hpp"
 #include "messages/mesh/service_spelling.hpp"
 
 namespace troupe::actors::problems {
