@@ -1,4 +1,4 @@
-"""The diagnosis and the status describe the proxy that runs, whoever asks."""
+"""The diagnosis and the status describe the proxy that runs, for any caller."""
 
 import contextlib
 import json
