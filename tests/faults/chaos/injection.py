@@ -57,6 +57,7 @@ def paused(run, nodes):
         yield
         for node in nodes:
             node.go_on()
+            run.history.record("resume", run.history.now(), node.label)
 
 
 def sustain(run, node, fault):

@@ -7,6 +7,7 @@ import shutil
 from faults.chaos.api import RECOVERY_SECONDS, Api, summary
 from faults.chaos.checks import SERVERS, Verdict
 from faults.chaos.workers import Worker
+from support.agent import wait_for
 from support.problems import PATH, list_when, problem
 
 LASTING_SECONDS = 9
@@ -97,14 +98,28 @@ def failures_are_admitted(history):
     return verdict
 
 
+def has_failed(probe):
+    return probe.value is None or probe.value is False
+
+
+def wait_for_probes(history):
+    """Each must succeed after an episode. Otherwise two outages could pass for one, in whose middle the status was rightly OK."""
+
+    def failing():
+        latest = {(each.node, each.via, each.subject): each for each in history.events if each.kind in ("lookup", "traffic")}
+        return {probe for probe, event in latest.items() if has_failed(event)}
+
+    pending = failing()
+    wait_for(lambda: pending.intersection_update(failing()) or not pending, RECOVERY_SECONDS, 0.1, pending)
+
+
 def failing_series(probes):
     series = []
     for each in probes:
-        has_failed = each.value is None or each.value is False
-        if series and (not has_failed or each.start - series[-1].end > PROBE_GAP_SECONDS):
+        if series and (not has_failed(each) or each.start - series[-1].end > PROBE_GAP_SECONDS):
             yield series
             series = []
-        if has_failed:
+        if has_failed(each):
             series.append(each)
     if series:
         yield series
@@ -113,11 +128,14 @@ def failing_series(probes):
 def failed_probes_are_listed(history):
     verdict = Verdict(5, f"if any probe has failed for {PROBE_SECONDS} s, its agent's status is not OK")
     lists = history.grouped("problems", "node")
+    resumes = history.grouped("resume", "node")
     for kind in ("lookup", "traffic", "request", "renewal"):
         for (node, via, _), probes in history.grouped(kind, "node", "via", "subject").items():
             verdict.judged[node] += len(probes)
             for failed in failing_series(probes):
                 during = [each for each in lists[node,] if failed[0].start + PROBE_SECONDS < each.start and each.end < failed[-1].start]
+                # A stopped process sees no failure, and gives no status either.
+                during = [each for each in during if not any(0 < each.end - up.start < PROBE_SECONDS for up in resumes[node,])]
                 verdict.report(f"{node} is OK while {kind} {via} fails", [each for each in during if not each.value], failed[0], failed[-1])
     return verdict
 

@@ -85,6 +85,7 @@ class Run:
             for node in self.topology.nodes:
                 self.history.record("default read", self.history.now(), node.label, value=True, detail="by wait_for_agents")
             self.topology.wait_for_traffic()
+            problems.wait_for_probes(self.history)
         finally:
             for fault, node in targets.items():
                 if not node.is_server:
