@@ -95,6 +95,16 @@ def test_an_index_from_a_lost_future_returns_soon_but_paced(agents):
         assert min(each.result() for each in runs) >= 1
 
 
+def test_a_cached_query_of_another_datacenter_does_not_wait_for_a_lost_index(agents):
+    first = agents()
+    second = agents("-datacenter=dc2", f"-retry-join-wan=127.0.0.1:{first.ports['serf_wan']}")
+    wait_for(lambda: second.get("/v1/catalog/nodes?dc=dc1").status == 200, 30)
+    path = "/v1/catalog/service/consul?dc=dc1&cached"
+    assert second.get(f"{path}&index=999999&wait=5m", timeout=20).status == 200
+    index, start = second.get(path).headers["x-consul-index"], time.monotonic()
+    assert second.get(f"{path}&index={index}&wait=5s").headers["x-consul-index"] != index or time.monotonic() - start >= 5
+
+
 def test_a_start_from_a_snapshot_reuses_no_index_of_the_lost_writes(agents, tmp_path):
     server = agents()
     write_keys(server, ["a"])

@@ -283,9 +283,9 @@ void request_cache_state::answer(Request& query, promise_for<Request> promise) {
   if (const auto* found = std::get_if<cached_answer>(&admitted); found != nullptr)
     return waiting.deliver_to(std::move(who), *found);
   const auto& datacenter = query.context().datacenter();
-  if (wanted.min_index > process_seen_state().current_index() &&
-      (datacenter.empty() || datacenter == needs_.datacenter))
-    ahead_.emplace_back(std::get<waiter_id>(admitted), now() + m::limits::outdated_after);
+  const bool is_local = datacenter.empty() || datacenter == needs_.datacenter;
+  if (wanted.min_index > (is_local ? process_seen_state().current_index() : 0))
+    ahead_.push_back({std::get<waiter_id>(admitted), now() + m::limits::outdated_after, is_local});
   waiting_.emplace(std::get<waiter_id>(admitted).value,
                    std::make_unique<typed_waiting_request<Request>>(std::move(waiting)));
   carry_out(core_.take_output());
@@ -332,11 +332,11 @@ void request_cache_state::on_tick() {
       core_.retry_failed(now());
     const auto reached = process_seen_state().current_index();
     std::erase_if(ahead_, [&](const auto& each) {
-      const auto& [id, due] = each;
-      const bool is_due = reached != 0 && due <= now();
-      if (is_due && core_.is_waiting(id))
-        core_.end_if_beyond(id, reached, now());
-      return is_due || !core_.is_waiting(id);
+      if (!core_.is_waiting(each.id))
+        return true;
+      // Of another datacenter, only the index of the response itself is known.
+      return each.due <= now() && (reached != 0 || !each.is_local) &&
+             core_.end_if_beyond(each.id, each.is_local ? reached : 0, now());
     });
   }
   core_.tick(now());

@@ -99,7 +99,12 @@ class request_cache_state : public io_actor<whole_request_cache> {
   time_point next_sweep_;                             // of the resolver, and for expired tokens
   bool was_current_ = true;                           // this node, at the last sweep
   // Waiters whose index the datacenter had not reached, and when to look again.
-  std::vector<std::pair<waiter_id, time_point>> ahead_;
+  struct index_check {
+    waiter_id id;
+    time_point due;
+    bool is_local;
+  };
+  std::vector<index_check> ahead_;
   std::atomic<bool> access_changed_{false};
   access_control::subscription access_changes_;
 };

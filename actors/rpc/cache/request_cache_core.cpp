@@ -134,14 +134,15 @@ void request_cache_core::tick(time_point now) {
   shrink();
 }
 
-void request_cache_core::end_if_beyond(waiter_id id, std::uint64_t reached, time_point now) {
+bool request_cache_core::end_if_beyond(waiter_id id, std::uint64_t reached, time_point now) {
   auto& one = waiters_.at(id);
   const auto& kept = entries_.at(one.of);
   if (!kept.answer || one.min_index <= std::max(reached, kept.modify_index))
-    return;
+    return kept.answer != nullptr;
   waits_.erase({one.deadline, id});
   one.deadline = now;
   waits_.insert({now, id});
+  return true;
 }
 
 void request_cache_core::retry_failed(time_point now) {

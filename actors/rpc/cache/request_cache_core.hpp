@@ -143,7 +143,8 @@ class request_cache_core {
   std::optional<waiter_id> cancel(query_ticket ticket);
   void tick(time_point now);
   // Ends the wait if its index is beyond the datacenter's, and so comes from a lost state.
-  void end_if_beyond(waiter_id id, std::uint64_t reached, time_point now);
+  // False: there is no response yet to tell by.
+  bool end_if_beyond(waiter_id id, std::uint64_t reached, time_point now);
   bool is_waiting(waiter_id id) const { return waiters_.contains(id); }
   // The servers are back: no entry waits out its backoff.
   void retry_failed(time_point now);
