@@ -192,9 +192,10 @@ void dns_lane::on_reply(const shared_lookup& sent, const Digest& digest,
     meta.set_failover_failed(true);
   // A peer's datacenter may have this one's name.
   if (settings_.uses_wan_addresses)
-    use_wan_addresses(reply, !sent->asked.peer.empty() || is_from_peer(reply)
-                                 ? std::string()
-                                 : settings_.datacenter);
+    use_wan_addresses(
+        reply,
+        !sent->asked.peer.empty() || is_from_peer(reply) ? std::string() : settings_.datacenter,
+        m::wan::reader::dns);
   m::result<findings> rows = digest(reply);
   if (!rows)
     return on_failure(*sent, rows.error());

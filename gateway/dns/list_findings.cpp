@@ -40,7 +40,7 @@ class list_assembly {
   void add(messages::CheckServiceNode row, const actors::row_digest& digest) {
     if (rules_.wan_outside) {
       std::span one(&row, 1);
-      messages::wan::translate_instances(one, *rules_.wan_outside);
+      messages::wan::translate_instances(one, *rules_.wan_outside, messages::wan::reader::dns);
     }
     if (origin_.digests.empty())
       origin_.place = place_name(row.node().datacenter(), row.node().peer_name());
