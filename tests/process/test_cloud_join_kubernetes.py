@@ -86,6 +86,7 @@ def test_pods_are_joined_with_each_kind_of_credentials(agents, kubernetes, tmp_p
     inline = f"client-certificate-data: {encoded(own.file)}, client-key-data: {encoded(own.key)}"
     hosts.joins(client_with("inline", inline, f"certificate-authority-data: {encoded(api.ca_file)}, tls-server-name: kubernetes"), server)
     hosts.joins(client_with("insecure", "tokenFile: token", "insecure-skip-tls-verify: true"), server)
+    hosts.joins(client_with("yaml-1-1", "tokenFile: token", "insecure-skip-tls-verify: yes"), server)
     (tmp_path / "plugin").write_text('#!/bin/sh\necho "$KUBERNETES_EXEC_INFO" > "$1"\necho "{\\"status\\": {\\"token\\": \\"$TOKEN\\"}}"\n')
     (tmp_path / "plugin").chmod(0o700)
     version = "client.authentication.k8s.io/v1"

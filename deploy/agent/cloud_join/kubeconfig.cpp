@@ -33,7 +33,11 @@ struct kube_section {
   fs::path folder;  // of the file, for relative paths
 
   std::string text(const std::string& name) const { return fields[name].text(); }
-  bool is_true(const std::string& name) const { return actors::folded(text(name)) == "true"; }
+  // kubectl reads YAML 1.1.
+  bool is_true(const std::string& name) const {
+    const auto word = actors::folded(text(name));
+    return word == "true" || word == "yes" || word == "y" || word == "on";
+  }
 
   // NAME-data, or the content of the file NAME. Empty if neither is set.
   result<std::string> pem(const std::string& name) const {
