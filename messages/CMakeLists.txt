@@ -34,7 +34,7 @@ function(troupe_proto_library name)
 endfunction()
 
 # What reading a configuration file needs is separate, because the gossip simulator needs no more.
-set(config_protos agent/agent agent/config catalog/catalog catalog/coordinate common json/json_options)
+set(config_protos agent/agent agent/config agent/setting catalog/catalog catalog/coordinate common json/json_options)
 list(TRANSFORM config_protos REPLACE ".+" "${CMAKE_CURRENT_SOURCE_DIR}/\\0.proto")
 troupe_proto_library(troupe_config_proto ${config_protos})
 file(GLOB config_sources CONFIGURE_DEPENDS filter/go_text.cpp go_compat/*.cpp hcl/*.cpp text/*.cpp)

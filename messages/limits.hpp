@@ -1,5 +1,5 @@
-// The defaults and bounds that widely included headers need. A change here recompiles most of the
-// agent, so a new limit belongs in its feature's header in limits/.
+// The bounds that widely included headers need. A change here recompiles most of the agent, so a
+// new limit belongs in its feature's header in limits/. A setting's default is in config.proto.
 #pragma once
 
 #include <chrono>
@@ -10,26 +10,22 @@ namespace troupe::messages::limits {
 
 using namespace std::chrono_literals;
 
-// -- HTTP (contract: Consul's defaults) ------------------------------------
+// What an option holds until the agent has copied its setting there.
+inline constexpr std::size_t no_limit = INT32_MAX;
+inline constexpr auto no_timeout = 24h;
 
-inline constexpr std::size_t kv_value_bytes_max = std::size_t{512} * 1024;  // kv_max_value_size
+// -- HTTP ------------------------------------------------------------------
+
 inline constexpr std::size_t request_body_bytes_max = std::size_t{64}
-                                                      << 20;      // but for a snapshot to restore
-inline constexpr std::size_t request_header_bytes_max = 1 << 20;  // http_config.max_header_bytes
-inline constexpr std::size_t json_depth_max = 128;      // a body deeper than this is an attack
-inline constexpr int connections_per_client_max = 200;  // limits.http_max_conns_per_client
+                                                      << 20;  // but for a snapshot to restore
+inline constexpr std::size_t json_depth_max = 128;  // a body deeper than this is an attack
 inline constexpr std::size_t unfetched_answers_bytes_max = std::size_t{512} << 20;  // together
-inline constexpr auto request_header_timeout = 10s;    // http_config.read_header_timeout
-inline constexpr auto connection_idle_timeout = 120s;  // http_config.idle_timeout
-inline constexpr auto request_body_timeout = 15min;    // http_config.read_timeout
 
 // -- blocking queries --------------------------------------------------------
 
-inline constexpr auto default_query_time = 300s;
-inline constexpr auto max_query_time = 600s;
-inline constexpr int wait_jitter_divisor = 16;  // up to wait/16 is added
-inline constexpr auto rpc_hold_timeout = 7s;    // how long a request waits for a leader
-inline constexpr auto patience_default = 12s;   // of who asks without saying how long it waits
+inline constexpr auto internal_query_wait = 300s;  // of the agent's own queries that name none
+inline constexpr int wait_jitter_divisor = 16;     // up to wait/16 is added
+inline constexpr auto patience_default = 12s;      // of who asks without saying how long it waits
 inline constexpr auto patience_for_way_back = 250ms;  // of an answer, at each node on its way
 inline constexpr auto large_answer_timeout = 5min;    // how long the making of a long list may take
 // How long a client waits for a join, or for an operation on the keyrings: one query a pool, of 13
@@ -45,16 +41,8 @@ inline constexpr std::size_t shared_answers_bytes_max = std::size_t{64} << 20;  
 // LMDB's key limit is 511 bytes; longer keys are stored under a digest (see storage/lmdb/key.hpp).
 inline constexpr std::size_t lmdb_key_bytes_max = 511;
 
-// -- transactions --------------------------------------------------------------
-
-inline constexpr std::size_t txn_request_bytes_max = std::size_t{512} * 1024;  // txn_max_req_len
-
 // -- Raft ------------------------------------------------------------------------
 
-inline constexpr std::uint64_t raft_snapshot_threshold =
-    16'384;                                                  // entries; raft_snapshot_threshold
-inline constexpr std::uint64_t raft_trailing_logs = 10'240;  // raft_trailing_logs
-inline constexpr auto raft_snapshot_interval = 30s;
 inline constexpr std::size_t log_entry_bytes_max = 4 << 20;
 
 // -- storage -----------------------------------------------------------------------
@@ -65,17 +53,15 @@ inline constexpr std::size_t state_map_bytes = std::size_t{64} << 30;
 // much.
 inline constexpr std::uint64_t disk_free_bytes_min = std::uint64_t{256} << 20;
 
-// -- services and checks ----------------------------------------------------------------
+// -- checks ---------------------------------------------------------------------------
 
-inline constexpr std::size_t check_output_bytes_max = 4096;
-inline constexpr auto check_update_interval = 5min;
+inline constexpr std::size_t check_response_header_bytes = 1 << 20;
+// Not check_output_max_size: the servers check it, and must agree with every agent.
+inline constexpr std::size_t external_check_output_bytes = 4096;
 
 // -- between nodes --------------------------------------------------------------------
 
-inline constexpr auto link_handshake_timeout =
-    10s;                                           // at the listener, and the most that a dial gets
-inline constexpr auto link_request_timeout = 60s;  // limits.rpc_client_timeout
-inline constexpr std::size_t link_inbound_per_address_max = 100;  // rpc_max_conns_per_client
+inline constexpr auto link_longest_dial = 10s;
 inline constexpr auto client_rebalance_interval = 2min;  // up to twice that with one server
 inline constexpr auto forward_retry_pause = 25ms;        // up to twice that, drawn
 

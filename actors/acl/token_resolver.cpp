@@ -142,8 +142,7 @@ void token_resolver::retry_all(time_point now) {
 // Where token_ttl matters, a response must confirm the token well within it.
 std::chrono::milliseconds token_resolver::wait_for(const std::string& secret) const {
   using std::chrono::milliseconds;
-  const auto most =
-      secret.empty() ? milliseconds(settings_wait) : milliseconds(messages::limits::max_query_time);
+  const auto most = secret.empty() ? milliseconds(settings_wait) : milliseconds(10min);
   const auto& options = target_->options();
   if (options.down == down_policy::extend_cache)
     return most;

@@ -63,7 +63,7 @@ m::CheckDefinition runnable_part(const m::HealthCheckDefinition& given) {
   run.set_interval(given.interval() > 0 ? given.interval() : default_external_interval.count());
   run.set_timeout(given.timeout() > 0 ? given.timeout()
                                       : nanoseconds(m::limits::check_timeout).count());
-  constexpr auto output_max = static_cast<std::int64_t>(m::limits::check_output_bytes_max);
+  constexpr auto output_max = static_cast<std::int64_t>(m::limits::external_check_output_bytes);
   run.set_output_max_size(
       given.output_max_size() > 0 ? std::min(given.output_max_size(), output_max) : output_max);
   return run;

@@ -12,7 +12,7 @@ early_response<m::CheckerOrders> rule<m::CheckerReport>::settle(m::CheckerReport
   const auto is_valid = [](const m::ExternalResult& result) {
     const auto& status = result.status();
     return (status == "passing" || status == "warning" || status == "critical") &&
-           result.output().size() <= 4 * m::limits::check_output_bytes_max;
+           result.output().size() <= 4 * m::limits::external_check_output_bytes;
   };
   if (request.allowed_cidrs().empty() || !std::ranges::all_of(request.results(), is_valid))
     return m::failure{m::errc::bad_request, "the report has no network, or an invalid result"};

@@ -22,7 +22,7 @@ struct check_options {
   int success_before_passing = 0;
   int failures_before_warning = 0;
   int failures_before_critical = 0;
-  std::size_t output_bytes_max = messages::limits::check_output_bytes_max;
+  std::size_t output_bytes_max = messages::limits::no_limit;
   check_result initial;  // what the registry holds at the start
   // For a check that the agent starts with: an extra run after this time, repeated with backoff
   // while it fails, until the schedule begins. The first result is reported even if it is

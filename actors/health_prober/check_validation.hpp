@@ -27,9 +27,9 @@ enum class check_kind : std::uint8_t {
 
 // What this agent permits (configuration).
 struct check_policy {
-  std::size_t output_bytes_max = messages::limits::check_output_bytes_max;  // check_output_max_size
-  bool scripts_from_api = false;                                            // enable_script_checks
-  bool scripts_from_configuration = false;  // that, or enable_local_script_checks
+  std::size_t output_bytes_max = messages::limits::no_limit;  // check_output_max_size
+  bool scripts_from_api = false;                              // enable_script_checks
+  bool scripts_from_configuration = false;                    // that, or enable_local_script_checks
 };
 
 enum class check_origin : std::uint8_t { api, configuration };

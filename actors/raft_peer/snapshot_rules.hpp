@@ -13,10 +13,10 @@ namespace troupe::actors::raft {
 struct snapshot_rules {
   // One is taken once so many entries were applied since the last one, but not more often than once
   // an interval.
-  std::uint64_t threshold_entries = messages::limits::raft_snapshot_threshold;
-  std::chrono::nanoseconds interval_min = messages::limits::raft_snapshot_interval;
+  std::uint64_t threshold_entries = messages::limits::no_limit;
+  std::chrono::nanoseconds interval_min = messages::limits::no_timeout;
   // Of those that it covers; fewer if they are large: see storage::raft_log_options.
-  std::uint64_t trailing_entries = messages::limits::raft_trailing_logs;
+  std::uint64_t trailing_entries = messages::limits::no_limit;
 };
 
 // A reload replaces them while the actors run.

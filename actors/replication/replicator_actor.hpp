@@ -109,7 +109,7 @@ class replicator {
       request.mutable_options()->set_consistency(m::CONSISTENT);
     // A page takes most of a minute on a long, lossy path. Pings still detect a hung server.
     request.mutable_context()->set_patience_ms(
-        std::chrono::milliseconds{m::limits::link_request_timeout}.count());
+        std::chrono::milliseconds{std::chrono::minutes{1}}.count());
     ask(std::move(request), [this, then](answer_to<Request>& response) {
       if (is_same_history(response.meta()))
         then(response);

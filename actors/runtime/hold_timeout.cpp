@@ -9,10 +9,11 @@ namespace troupe::actors {
 
 namespace {
 
-constexpr std::chrono::milliseconds default_hold_timeout = messages::limits::rpc_hold_timeout;
+// Request timeouts leave room for this hold, also when the setting is lower.
+constexpr std::chrono::milliseconds assumed_hold = std::chrono::seconds{7};
 
 std::atomic<std::chrono::nanoseconds>& configured_hold_timeout() {
-  static std::atomic<std::chrono::nanoseconds> one{default_hold_timeout};
+  static std::atomic<std::chrono::nanoseconds> one{assumed_hold};
   return one;
 }
 
@@ -27,13 +28,12 @@ std::chrono::nanoseconds hold_timeout() {
 }
 
 std::chrono::milliseconds timeout_after_hold(std::chrono::milliseconds margin) {
-  return std::max(std::chrono::ceil<std::chrono::milliseconds>(hold_timeout()),
-                  default_hold_timeout) +
+  return std::max(std::chrono::ceil<std::chrono::milliseconds>(hold_timeout()), assumed_hold) +
          margin;
 }
 
 std::chrono::milliseconds default_request_timeout() {
-  return timeout_after_hold(messages::limits::patience_default - default_hold_timeout);
+  return timeout_after_hold(messages::limits::patience_default - assumed_hold);
 }
 
 }  // namespace troupe::actors

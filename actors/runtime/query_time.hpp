@@ -17,7 +17,7 @@ inline constexpr std::chrono::milliseconds query_time_max = std::chrono::hours{2
 // 0 or less: it was not said.
 inline std::chrono::milliseconds query_time(std::int64_t wait_ms) {
   return wait_ms > 0 ? std::min(std::chrono::milliseconds{wait_ms}, query_time_max)
-                     : std::chrono::milliseconds{messages::limits::default_query_time};
+                     : std::chrono::milliseconds{messages::limits::internal_query_wait};
 }
 
 // Clients whose queries began together must not all come back together: each waits up to a

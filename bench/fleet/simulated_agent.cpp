@@ -10,6 +10,7 @@
 #include "actors/rpc/router/server_fault.hpp"
 #include "actors/rpc/transport/greeting.hpp"
 #include "actors/runtime/checks_digest.hpp"
+#include "actors/runtime/hold_timeout.hpp"
 #include "actors/runtime/patience.hpp"
 #include "messages/acl/acl.pb.h"
 #include "messages/command.pb.h"
@@ -123,7 +124,7 @@ void simulated_agent::forward(Request request, server_link::response_handler don
   m::ReadOptions* options = nullptr;
   if constexpr (actors::has_read_options<Request>)
     options = content->mutable_options();
-  const retry_schedule schedule(steady_clock::now(), m::limits::rpc_hold_timeout,
+  const retry_schedule schedule(steady_clock::now(), actors::hold_timeout(),
                                 options != nullptr ? *options : m::ReadOptions());
   send(std::make_shared<forwarded>(
       forwarded{std::move(content), context, options, schedule, std::move(done), of}));

@@ -1,3 +1,5 @@
+include(settings_struct)
+troupe_settings_struct(messages/agent/config)
 troupe_library(troupe_agent RECURSE EXCLUDE "/main\\.cpp$")
 target_link_libraries(troupe_agent PUBLIC troupe_gateway yaml::yaml)
 

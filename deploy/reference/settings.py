@@ -1,15 +1,13 @@
 #!/usr/bin/env python3
-"""Writes deploy/docs/reference/settings.md from `troupe validate -show-settings` and the descriptions in settings.toml."""
+"""Writes deploy/docs/reference/settings.md from `troupe validate -show-settings`, which reports the declarations in config.proto."""
 
 import argparse
 import json
 import pathlib
 import re
-import socket
 import subprocess
 import sys
 import tempfile
-import tomllib
 from typing import Any
 
 HERE = pathlib.Path(__file__).resolve().parent
@@ -19,7 +17,7 @@ Settings = dict[str, Any]
 
 INTRODUCTION = f"""# Settings
 
-<!-- Generated from the agent and deploy/reference/settings.toml by `{COMMAND}`. -->
+<!-- Generated from messages/agent/config.proto by `{COMMAND}`. -->
 
 Every key of the agent's [configuration files](../agent.md#configuration). `a.b` is the key `b` in the block `a`, and `a[]` is a block
 that can be repeated. A duration is a string such as `"1m30s"`. A secret can be
@@ -29,6 +27,7 @@ else needs a restart. The defaults are those without `-dev`. A blank default is 
 `troupe validate -show-settings /etc/troupe` prints the values in effect for your configuration.
 """
 
+DEFINITIONS = {"services[]": "Service definitions", "checks[]": "Check definitions"}
 # The least that is valid on any host.
 MINIMAL: Settings = {"data_dir": "data", "advertise_addr": "127.0.0.1"}
 # Repeated blocks have defaults only once there is one.
@@ -37,7 +36,6 @@ BLOCKS: Settings = {"replicate": [{"datacenter": "other"}], "audit": {"enabled":
 TLS_FILES: Settings = {"ca_file": "a", "cert_file": "a", "key_file": "a"}
 # Valid values that are not the default, by a pattern of the key.
 SAMPLES: Settings = {
-    r"ipv6$": "::2",
     r"_addr|^addresses|^serf_.an$": "127.0.0.2",
     r"policy$": "deny",
     r"min_version": "TLSv1_3",
@@ -48,7 +46,7 @@ SAMPLES_BY_TYPE: Settings = {"bool": True, "duration": "7s", "list of strings": 
 
 
 class Drift(Exception):
-    """settings.toml contradicts the agent."""
+    """A declaration contradicts the agent."""
 
 
 def nested(key: str, value: Any) -> Settings:
@@ -69,20 +67,10 @@ def report(agent: str, *configs: Settings) -> Settings:
     return settings
 
 
-def matches(pattern: str, key: str) -> re.Match[str] | None:
-    return re.fullmatch(re.escape(pattern).replace(r"\*", "(.*)"), key)
-
-
-def lookup(table: dict[str, str], key: str) -> str | None:
-    return next((pattern for pattern in table if matches(pattern, key)), None)
-
-
 class Reference:
-    def __init__(self, agent: str, prose: Settings) -> None:
+    def __init__(self, agent: str) -> None:
         self.agent = agent
-        self.prose = prose
         self.client = report(agent, MINIMAL)
-        self.server = report(agent, MINIMAL, {"server": True})
         self.blocks = report(agent, MINIMAL, BLOCKS)
 
     def check_passes_on(self, source: str, target: str) -> None:
@@ -99,24 +87,11 @@ class Reference:
             raise Drift(f"{target} does not take its value from {source}")
 
     def default(self, key: str) -> str:
-        if key in self.prose["required"]:
-            return "required"
-        if pattern := lookup(self.prose["inherits"], key):
-            found = matches(pattern, key)
-            source = self.prose["inherits"][pattern].replace("*", found[1] if found and found.groups() else "")
-            self.check_passes_on(source, key)
-            return f"as `{source}`"
-        client, server = (self.blocks, self.blocks) if "[]" in key else (self.client, self.server)
-        value = client[key]["Value"]
-        if value is None and "block" not in client[key]["Type"]:
-            raise Drift(f"{key} has no value: add it to deploy/agent/config/effective_settings.cpp")
-        if key == "node_name" and value == socket.gethostname():
-            return "the host name"
-        if key != "server" and value != server[key]["Value"]:
-            return f"{self.shown(key, value)} on clients, {self.shown(key, server[key]['Value'])} on servers"
-        return self.shown(key, value)
-
-    def shown(self, key: str, value: Any) -> str:
+        if text := self.client[key].get("Default"):
+            if source := re.fullmatch("as `(.*)`", text):
+                self.check_passes_on(source[1], key)
+            return str(text)
+        value = (self.blocks if "[]" in key else self.client)[key]["Value"]
         if value in (None, "", [], {}):
             return ""
         if self.client[key]["Type"] == "duration":
@@ -129,32 +104,24 @@ class Reference:
     def reloads(self, key: str) -> str:
         return "yes" if self.client[key]["Reloadable"] else ""
 
-    def take(self, table: dict[str, str], left: list[str]) -> list[tuple[str, str]]:
-        """Removes the keys that the table describes from `left`. In the table's order, with each block's keys together."""
-        rows = [(key, table[pattern], pattern) for key in left if (pattern := lookup(table, key))]
-        if unused := set(table) - {pattern for _, _, pattern in rows}:
-            raise Drift(f"settings.toml describes what is not such a setting: {', '.join(sorted(unused))}")
-        position = {pattern: number for number, pattern in enumerate(table)}
-        first: dict[str, int] = {}
-        for key, _, pattern in rows:
-            block = key.rpartition(".")[0] or key
-            first[block] = min(first.get(block, len(table)), position[pattern])
-        blocks = list(first)
-        rows.sort(key=lambda row: (first[block := row[0].rpartition(".")[0] or row[0]], blocks.index(block), position[row[2]]))
-        for key, text, _ in rows:
-            left.remove(key)
-            if not text.strip():
-                raise Drift(f"{key} has no description in settings.toml")
-        return [(key, text) for key, text, _ in rows]
+    def description(self, key: str) -> str:
+        setting = self.client[key]
+        if "Description" not in setting:
+            raise Drift(f"{key} has no `about` in config.proto")
+        low, high = setting.get("Min"), setting.get("Max")
+        bounds = f" From {low} to {high}." if low and high else f" At least {low}." if low else f" At most {high}." if high else ""
+        return f"{setting['Description']}{bounds}"
 
     def page(self) -> str:
-        used = [key for key, setting in self.client.items() if setting["Effect"] == "used"]
-        unused = [key for key in self.client if key not in used]
-        aliases = self.take(self.prose["aliases"], used)
-        described = {title: self.take(table, used) for title, table in self.prose["sections"].items()}
-        without_effect = self.take(self.prose["no_effect"], unused)
-        if used or unused:
-            raise Drift(f"no description in settings.toml: {', '.join(used + unused)}")
+        aliases, without_effect = [], []
+        described: dict[str, list[tuple[str, str]]] = {}
+        for key, setting in sorted(self.client.items(), key=lambda row: row[0].split(".")[0] in DEFINITIONS):
+            if "AliasOf" in setting:
+                aliases.append((key, setting["AliasOf"]))
+            elif setting["Effect"] != "used":
+                without_effect.append((key, self.description(key)))
+            else:
+                described.setdefault(DEFINITIONS.get(key.split(".")[0], setting["Section"]), []).append((key, self.description(key)))
         parts = [INTRODUCTION]
         for title, rows in described.items():
             if title.endswith("definitions"):
@@ -185,7 +152,7 @@ def main() -> int:
     parser.add_argument("--check", action="store_true", help="write nothing, and fail if the page is out of date")
     options = parser.parse_args()
     try:
-        page = Reference(str(options.agent.resolve()), tomllib.loads((HERE / "settings.toml").read_text())).page()
+        page = Reference(str(options.agent.resolve())).page()
     except Drift as error:
         print(f"{error}\nCorrect that, then run: {COMMAND}", file=sys.stderr)
         return 1

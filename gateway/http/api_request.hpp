@@ -54,7 +54,7 @@ struct api_request {
   std::string_view node_name;
   std::string_view datacenter;
   std::string_view dns_domain = "consul.";
-  std::size_t kv_value_bytes_max = messages::limits::kv_value_bytes_max;
+  std::size_t kv_value_bytes_max = messages::limits::no_limit;
   bool validates_keys = true;
   bool uses_wan_addresses = false;  // of what other datacenters have
   std::string default_token;        // for who shows none

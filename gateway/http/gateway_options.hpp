@@ -57,24 +57,25 @@ struct gateway_options {
 
   std::filesystem::path data_dir;  // for bodies too large for memory
 
-  std::size_t kv_value_bytes_max = messages::limits::kv_value_bytes_max;
-  std::size_t txn_bytes_max = messages::limits::txn_request_bytes_max;
+  std::size_t kv_value_bytes_max = messages::limits::no_limit;
+  std::size_t txn_bytes_max = messages::limits::no_limit;
   std::size_t body_bytes_max = messages::limits::request_body_bytes_max;
-  std::chrono::nanoseconds default_query_time = messages::limits::default_query_time;
-  std::chrono::nanoseconds max_query_time = messages::limits::max_query_time;
+  std::chrono::nanoseconds default_query_time = messages::limits::no_timeout;
+  std::chrono::nanoseconds max_query_time = messages::limits::no_timeout;
   std::chrono::nanoseconds rpc_hold_timeout = actors::hold_timeout();
 };
 
 // What a connection is told.
 struct connection_options {
-  std::size_t header_bytes_max = messages::limits::request_header_bytes_max;
-  std::chrono::seconds header_timeout = messages::limits::request_header_timeout;
-  std::chrono::seconds idle_timeout = messages::limits::connection_idle_timeout;
-  std::chrono::seconds body_timeout = messages::limits::request_body_timeout;
-  std::chrono::seconds answer_timeout = std::chrono::minutes{15};  // for all of it to be fetched
+  std::size_t header_bytes_max = messages::limits::no_limit;
+  std::chrono::seconds header_timeout = messages::limits::no_timeout;
+  std::chrono::seconds idle_timeout = messages::limits::no_timeout;
+  std::chrono::seconds body_timeout = messages::limits::no_timeout;
+  std::chrono::seconds answer_timeout =
+      messages::limits::no_timeout;  // for all of it to be fetched
   std::size_t unfetched_bytes_max = messages::limits::unfetched_answers_bytes_max;
   // 0: no bound.
-  actors::shared_number connections_per_client_max = messages::limits::connections_per_client_max;
+  actors::shared_number connections_per_client_max = 0;
 };
 
 }  // namespace troupe::gateway

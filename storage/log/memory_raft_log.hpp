@@ -60,8 +60,7 @@ class memory_raft_log final : public log_view {
     }
   }
 
-  void compact(messages::log_index covered,
-               std::uint64_t trailing = messages::limits::raft_trailing_logs) {
+  void compact(messages::log_index covered, std::uint64_t trailing) {
     const messages::log_index wanted{covered.value > trailing ? covered.value - trailing : 0};
     if (wanted <= cut_)
       return;

@@ -51,8 +51,7 @@ class raft_log {
   // Forgets entries that a durable snapshot covers, but for the `trailing` last of these, or as
   // many as trailing_bytes_max lets stand: a follower that is a little behind then needs no
   // snapshot. Nothing happens if that leaves nothing to forget. Works on a full disk.
-  messages::result<void> compact(messages::log_index covered,
-                                 std::uint64_t trailing = messages::limits::raft_trailing_logs);
+  messages::result<void> compact(messages::log_index covered, std::uint64_t trailing);
   // A snapshot from the leader stands for all entries up to its position, whatever was here.
   messages::result<void> reset_to(log_position snapshot);
 

@@ -133,6 +133,14 @@ def test_mutual_tls_and_reload(agents, root, tmp_path):
     assert call(target, credentials(other)) == "OK"
 
 
+def test_a_client_enrolls_at_a_bracketed_join_address_without_a_port(agents, root):
+    tls = {"defaults": {**root.issue("leaf", LOCAL).settings(root), "verify_outgoing": True}}
+    server = wait_for_ca(agents("-bind=::1", **settings({}, tls=tls, auto_encrypt={"allow_tls": True})))
+    more = {"tls": {"defaults": {"ca_file": str(root.file)}}, "auto_encrypt": {"tls": True}, "retry_join": ["[::1]"]}
+    client = agents("-node=n2", "-bind=::1", server=False, wait=False, **settings({"server": server.ports["server"]}, **more))
+    wait_for(lambda: client.get("/v1/agent/self").status == 200, 30, what="the start, which follows the enrollment")
+
+
 def test_a_client_agent_presents_its_enrolled_certificate(agents, root):
     tls = {"defaults": {**root.issue("leaf", LOCAL).settings(root), "verify_outgoing": True}}
     server = wait_for_ca(agents(**settings({}, tls=tls, auto_encrypt={"allow_tls": True})))

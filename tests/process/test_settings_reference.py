@@ -2,9 +2,9 @@
 
 import importlib.util
 import pathlib
+import re
 import subprocess
 import sys
-import tomllib
 
 import pytest
 
@@ -25,16 +25,23 @@ def test_the_page_is_up_to_date():
 @pytest.mark.parametrize(
     ("change", "error"),
     [
-        (lambda prose: prose["sections"]["Node"].pop("pid_file"), "no description in settings.toml: pid_file"),
-        (lambda prose: prose["sections"]["Node"].update(zonk="Nothing."), "not such a setting: zonk"),
-        (lambda prose: prose["inherits"].update(node_name="datacenter"), "node_name does not take its value from datacenter"),
+        (lambda declared: declared["pid_file"].pop("Description"), "pid_file has no `about`"),
+        (lambda declared: declared["node_name"].update(Default="as `datacenter`"), "node_name does not take its value from datacenter"),
     ],
 )
 def test_wrong_prose_is_refused(change, error):
-    prose = tomllib.loads(GENERATOR.with_suffix(".toml").read_text())
-    change(prose)
+    reference = generator.Reference(AGENT)
+    change(reference.client)
     with pytest.raises(generator.Drift, match=error):
-        generator.Reference(AGENT, prose).page()
+        reference.page()
+
+
+@pytest.mark.parametrize(("message", "prefix"), [("ServiceDefinition", "services[]."), ("CheckDefinition", "checks[].")])
+def test_exactly_the_keys_of_a_definition_are_described(message, prefix):
+    source = (GENERATOR.parents[2] / "messages/agent/agent.proto").read_text()
+    body = re.search(rf"^message {message} \{{(.*?)^\}}", source, re.M | re.S)[1]
+    keys = {prefix + name for name in re.findall(r"^  \w[^=\n]* (\w+) = \d+", body, re.M)}
+    assert {key for key in generator.report(AGENT, generator.MINIMAL) if key.startswith(prefix)} == keys
 
 
 def test_the_reported_numbers_are_those_that_were_set():

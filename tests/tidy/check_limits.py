@@ -27,6 +27,23 @@ CONSTANT_OF = {
     "jwt_bytes_max": ("messages/jwt/jwt.cpp", "token_bytes_max"),
     "observed_sources_max": ("actors/mesh_proxy/audit_core.hpp", "sources_max"),
 }
+# Labels whose value is the default of a setting.
+SETTING_OF = {
+    "check_output_bytes_max": "check_output_max_size",
+    "connection_idle_timeout": "idle_timeout",
+    "connections_per_client_max": "http_max_conns_per_client",
+    "default_query_time": "default_query_time",
+    "kv_value_bytes_max": "kv_max_value_size",
+    "link_handshake_timeout": "rpc_handshake_timeout",
+    "link_inbound_per_address_max": "rpc_max_conns_per_client",
+    "link_request_timeout": "rpc_client_timeout",
+    "max_query_time": "max_query_time",
+    "request_body_timeout": "read_timeout",
+    "request_header_bytes_max": "max_header_bytes",
+    "request_header_timeout": "read_header_timeout",
+    "rpc_hold_timeout": "rpc_hold_timeout",
+    "txn_request_bytes_max": "txn_max_req_len",
+}
 # Shared bounds that the page leaves out: batch sizes, caches and backoffs, which refuse nothing, and sanity checks of
 # data that no agent sends.
 INTERNAL = """
@@ -63,6 +80,9 @@ def evaluate(expression):
 
 
 def definitions(name, constants):
+    if name in SETTING_OF:
+        declared = re.search(rf' {SETTING_OF[name]} = \d+ .*?\bdefault: "(\w+)"', (ROOT / "messages/agent/config.proto").read_text())
+        return [re.sub("m$", "min", declared[1])]
     if name in constants[SHARED]:
         return [constants[SHARED][name]]
     file, constant = CONSTANT_OF.get(name, (None, name))

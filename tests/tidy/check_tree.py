@@ -37,7 +37,6 @@ BANNED = [
       "deploy/agent/logging/queued_sink", "gateway/dns/stale_fallback", "actors/blocking_query/list_cache", "storage/lmdb/write_journal",
       "actors/catalog/query_metrics", "actors/topology/traffic_requests", "storage/data_dir/disk_reserve"),
      "threads belong to actors/runtime"),
-    (r"limits::rpc_hold_timeout", ("actors/runtime/hold_timeout", "deploy/agent/config/", "bench/"), "it is only the setting's default"),
     (r"caf/all\.hpp", (), "it makes every file slow to compile"),
 ]
 # What an actor begins with; metered_actor does it for its own.

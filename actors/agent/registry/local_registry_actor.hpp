@@ -32,7 +32,7 @@ namespace troupe::actors {
 struct local_registry_settings {
   m::Node node;          // this one: id, name, address, datacenter, tagged addresses, meta
   std::string data_dir;  // empty: nothing is kept over a restart
-  std::chrono::nanoseconds check_update_interval = m::limits::check_update_interval;
+  std::chrono::nanoseconds check_update_interval = m::limits::no_timeout;
   anti_entropy_options anti_entropy;
   std::chrono::nanoseconds reap_interval = m::limits::check_reap_interval;
   std::uint64_t random_seed = 0;
@@ -44,7 +44,7 @@ struct local_registry_settings {
   // No probe runs before RegistryTick.listeners_opened: its target may depend on this agent's API.
   bool awaits_listeners = false;
   port_range sidecar_ports = {};
-  port_range expose_ports = {21500, 21755};
+  port_range expose_ports = {};
 };
 
 // What a prober starts from.

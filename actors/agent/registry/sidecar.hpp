@@ -10,8 +10,8 @@ namespace troupe::actors {
 
 // From which a sidecar without a port gets one. A bound below 1 turns that off.
 struct port_range {
-  int min = 21000;
-  int max = 21255;
+  int min = 0;
+  int max = 0;
 };
 
 // `parent` has an id, a name and connect.sidecar_service. `port` is used where the sidecar names

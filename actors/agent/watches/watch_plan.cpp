@@ -239,7 +239,8 @@ result<void> take_server(parameters& from, messages::CheckDefinition& to) {
 }
 
 result<void> take_handler(parameters& from, messages::CheckDefinition& to) {
-  to.set_output_max_size(static_cast<std::int64_t>(messages::limits::check_output_bytes_max));
+  constexpr std::int64_t logged_output_bytes = 4096;
+  to.set_output_max_size(logged_output_bytes);
   const auto type = from.text("handler_type");
   if (type.empty() || type == "script")
     return take_script(from, to);

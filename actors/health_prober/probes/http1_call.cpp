@@ -17,7 +17,7 @@ using messages::go_quote;
 
 namespace {
 
-constexpr std::size_t head_bytes_max = messages::limits::request_header_bytes_max;
+constexpr std::size_t head_bytes_max = messages::limits::check_response_header_bytes;
 constexpr std::size_t chunk_line_bytes_max = 4096;
 
 // Up to the end of a line, whether it is "\r\n" or "\n" alone.

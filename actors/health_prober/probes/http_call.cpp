@@ -16,7 +16,7 @@ std::string_view http_response::header(std::string_view name) const {
 bool http_response::add_header(std::string_view name, std::string_view value) {
   constexpr std::size_t entry_bytes = 32;  // as HPACK counts them
   header_bytes_ += name.size() + value.size() + entry_bytes;
-  if (header_bytes_ > messages::limits::request_header_bytes_max)
+  if (header_bytes_ > messages::limits::check_response_header_bytes)
     return false;
   headers.emplace_back(folded(name), value);
   return true;

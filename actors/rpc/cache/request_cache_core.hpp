@@ -61,8 +61,8 @@ struct request_cache_options {
   duration retry_min = messages::limits::cache_refresh_retry_min;
   duration retry_max = messages::limits::cache_refresh_retry_max;
   duration refresh_interval_min = messages::limits::cache_refresh_interval_min;
-  duration default_query_time = messages::limits::default_query_time;
-  duration max_query_time = messages::limits::max_query_time;
+  duration default_query_time = messages::limits::no_timeout;
+  duration max_query_time = messages::limits::no_timeout;
   // What a server may take to answer, beyond the wait it was asked for.
   duration answer_time_max = actors::timeout_after_hold(std::chrono::seconds(5));
 };

@@ -60,7 +60,7 @@ struct greeter_needs {
       judge;
   std::function<void(connected)> on_connected;
   std::function<void()> on_refused;  // not a greeting, not welcome, or too slow
-  std::chrono::nanoseconds greeting_timeout = messages::limits::link_handshake_timeout;
+  std::chrono::nanoseconds greeting_timeout = messages::limits::no_timeout;
   std::size_t pending_max = messages::limits::link_greetings_pending_max;
   net::stream_maker make_stream = net::make_plain_stream;
   // Whether a server has this address. Its connections skip the queue; it proves nothing.

@@ -30,7 +30,7 @@ using prng = std::mt19937_64;
 struct link_core_options {
   nanoseconds dial_timeout = messages::limits::link_dial_timeout;
   // Each timeout in a row doubles the next, up to this.
-  nanoseconds dial_timeout_max = messages::limits::link_handshake_timeout;
+  nanoseconds dial_timeout_max = messages::limits::link_longest_dial;
   nanoseconds ping_interval = messages::limits::link_ping_interval;
   // While every ping was answered and nothing was sent since; 0: as ping_interval.
   nanoseconds quiet_ping_interval{0};

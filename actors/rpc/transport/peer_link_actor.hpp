@@ -45,12 +45,11 @@ struct link_options {
   request_window_options window;
   one_way_options one_way;
   frame_limits frames;
-  nanoseconds request_timeout =
-      messages::limits::link_request_timeout;  // of one that does not wait
-  nanoseconds greeting_timeout = messages::limits::link_handshake_timeout;
+  nanoseconds request_timeout = messages::limits::no_timeout;  // of one that does not wait
+  nanoseconds greeting_timeout = messages::limits::no_timeout;
   nanoseconds inbound_silence_max = messages::limits::link_inbound_silence_max;
   std::size_t inbound_max = messages::limits::link_inbound_max;
-  std::size_t inbound_per_address_max = messages::limits::link_inbound_per_address_max;
+  std::size_t inbound_per_address_max = messages::limits::no_limit;
   // The members of a client agent's gossip pool, for scaled_for_pool(). Unset on servers.
   std::function<std::size_t()> pool_members = nullptr;
   // A node with the name and address of this server has another ID.

@@ -57,7 +57,7 @@ void greet(const node& running, const terminal& with) {
                    fmt::join(config.addresses.http, " "), config.ports.http, config.ports.https,
                    config.ports.grpc, config.ports.grpc_tls, config.ports.dns)},
       {"Cluster Addr",
-       fmt::format("{} (LAN: {}, WAN: {})", config.addresses.advertise, config.ports.serf_lan,
+       fmt::format("{} (LAN: {}, WAN: {})", config.advertise_addr, config.ports.serf_lan,
                    config.server ? config.ports.serf_wan : -1)},
       {"Gossip Encryption", yes_or_no(running.gossip_is_encrypted())},
       {"ACL Enabled", yes_or_no(config.acl.enabled)},
@@ -195,7 +195,7 @@ int run_agent(const command& self, const std::vector<std::string>& args, const t
     return refuse(with, config.error().detail);
   }
   actors::allow_many_files();
-  if (auto ready = set_up_log(config->log); !ready)
+  if (auto ready = set_up_log(config->log()); !ready)
     return refuse(with, ready.error().detail);
   auto requests = signals::take_over();
   if (!requests)

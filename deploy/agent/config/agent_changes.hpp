@@ -9,9 +9,6 @@
 
 namespace troupe::agent {
 
-// Whether a reload applies this key. A certificate only replaces one that is in use.
-bool is_reloadable(const std::string& key);
-
 // The keys ("ports.http") whose values differ and take effect at the next start only, in the order
 // of config.proto. Keys without any effect are left out.
 std::vector<std::string> changes_for_a_restart(const messages::Config& running,
@@ -20,7 +17,7 @@ std::vector<std::string> changes_for_a_restart(const messages::Config& running,
 // Those keys, and the configured gRPC ports that the agent started without.
 std::vector<std::string> restart_required(const agent_config& started, const agent_config& wanted);
 
-// `started` with the reloadable settings that DNS, the leader and /v1/agent/self use.
+// `started` with the reloadable settings of `wanted`.
 agent_config after_reload(agent_config started, const agent_config& wanted);
 
 }  // namespace troupe::agent

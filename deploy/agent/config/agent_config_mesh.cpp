@@ -1,5 +1,4 @@
-#include "deploy/agent/config/agent_config_mesh.hpp"
-
+// config_entries.bootstrap
 #include <algorithm>
 #include <set>
 #include <string>
@@ -8,7 +7,7 @@
 #include <fmt/format.h>
 #include <google/protobuf/util/message_differencer.h>
 
-#include "deploy/agent/config/agent_config_take.hpp"
+#include "deploy/agent/config/agent_config_steps.hpp"
 #include "messages/config_entry/definition.hpp"
 #include "messages/config_entry/entry_rules.hpp"
 #include "messages/config_entry/entry_text.hpp"
@@ -94,42 +93,10 @@ messages::result<messages::ConfigEntry> read_bootstrap_entry(
   return entry;
 }
 
-actors::port_range given_sidecar_ports(const messages::Config& given) {
-  actors::port_range range;
-  take(given.ports().has_sidecar_min_port(), given.ports().sidecar_min_port(), range.min);
-  take(given.ports().has_sidecar_max_port(), given.ports().sidecar_max_port(), range.max);
-  return range;
-}
-
-bool is_port_range(const actors::port_range& range) {
-  constexpr int port_max = 65535;
-  return range.min <= port_max && range.max <= port_max &&
-         (range.max <= 0 || range.min <= range.max);
-}
-
 }  // namespace
 
-messages::result<void> take_mesh(const messages::Config& from, agent_config& to) {
-  take(from.connect().has_hosted_sidecars(), from.connect().hosted_sidecars(), to.hosted_sidecars);
-  take(from.connect().has_hosted_sidecars_from_api(), from.connect().hosted_sidecars_from_api(),
-       to.hosted_sidecars_from_api);
-  take_time(from.connect().has_hosted_sidecars_timeout(), from.connect().hosted_sidecars_timeout(),
-            to.hosted_sidecars_timeout);
-  if (to.hosted_sidecars_timeout.count() < 0)
-    return messages::failure{messages::errc::bad_request,
-                             "connect.hosted_sidecars_timeout cannot be negative"};
-  take(from.has_enable_central_service_config(), from.enable_central_service_config(),
-       to.central_service_config);
-  if (const auto given = given_sidecar_ports(from); !is_port_range(given))
-    to.warnings.push_back(
-        fmt::format("ports.sidecar_min_port ({}) and ports.sidecar_max_port ({}) are not a range "
-                    "of ports; using the default. Set both to 0 to assign none",
-                    given.min, given.max));
-  return {};
-}
-
-messages::result<void> take_bootstrap_entries(const messages::Config& from, agent_config& to) {
-  const auto& all = from.config_entries().bootstrap();
+messages::result<void> take_bootstrap_entries(agent_config& to) {
+  const auto& all = to.source.config_entries().bootstrap();
   std::set<std::pair<std::string, std::string>> seen;
   for (int i = 0; i < all.size(); ++i) {
     auto entry = read_bootstrap_entry(all[i], seen);
@@ -153,11 +120,6 @@ messages::result<void> take_bootstrap_entries(const messages::Config& from, agen
         "config_entries.bootstrap: has no effect in a secondary datacenter: the servers of the "
         "primary datacenter create these entries");
   return {};
-}
-
-actors::port_range sidecar_ports_of(const messages::Config& given) {
-  const auto range = given_sidecar_ports(given);
-  return is_port_range(range) ? range : actors::port_range{};
 }
 
 }  // namespace troupe::agent

@@ -7,14 +7,10 @@
 
 namespace troupe::agent {
 
-inline bool is_peering_enabled(const messages::Config& given) {
-  return !given.peering().has_enabled() || given.peering().enabled();
-}
-
 // Whether gRPC has a certificate, or gets one by enrolling.
 inline bool has_grpc_certificate(const agent_config& config) {
-  return !config.tls.grpc.cert_file.empty() ||
-         (config.enrollment.wanted && config.tls.grpc_uses_enrolled);
+  return !config.resolved_tls.grpc.cert_file.empty() ||
+         (config.enrollment.wanted && config.resolved_tls.grpc_uses_enrolled);
 }
 
 // The port on which gRPC clients are served over TLS; -1: none. Without a certificate,

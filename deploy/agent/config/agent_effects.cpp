@@ -1,11 +1,13 @@
 #include "deploy/agent/config/agent_effects.hpp"
 
+#include <algorithm>
 #include <array>
 #include <string_view>
 
 #include <google/protobuf/descriptor.h>
 #include <google/protobuf/message.h>
 
+#include "deploy/agent/config/setting_table.hpp"
 #include "messages/text/ascii.hpp"
 
 namespace troupe::agent {
@@ -14,7 +16,6 @@ namespace {
 
 using google::protobuf::FieldDescriptor;
 using google::protobuf::Message;
-using messages::Effect;
 
 // Nothing is asked for: false, 0, -1, "" or an empty list, and true of what only turns something
 // off.
@@ -35,39 +36,6 @@ bool asks_for_nothing(const Message& message, const FieldDescriptor& field) {
       return false;
   }
 }
-
-class walk {
- public:
-  void through(const Message& message, const std::string& path, Effect inherited) {
-    std::vector<const FieldDescriptor*> given;
-    message.GetReflection()->ListFields(message, &given);
-    for (const auto* field : given) {
-      const auto key = path.empty() ? field->name() : path + "." + field->name();
-      const auto effect = effect_of(*field, key, inherited);
-      if (is_block(*field))
-        through(message.GetReflection()->GetMessage(message, field), key, effect);
-      else
-        judge(message, *field, effect, key);
-    }
-  }
-
-  std::vector<std::string> warnings;
-
- private:
-  // A block of this file, whose keys have effects of their own.
-  static bool is_block(const FieldDescriptor& field) {
-    return !field.is_repeated() && field.message_type() != nullptr &&
-           field.message_type()->file() == messages::Config::descriptor()->file();
-  }
-
-  void judge(const Message& message, const FieldDescriptor& field, Effect effect,
-             const std::string& key) {
-    if (asks_for_nothing(message, field))
-      return;
-    if (effect == messages::NO_EFFECT)
-      warnings.push_back(key + ": has no effect in this version");
-  }
-};
 
 // A config entry that restricts access in a way that this version cannot enforce: every entry of
 // the kind, or those that set the key.
@@ -110,25 +78,18 @@ messages::result<void> refuse_protective_entries(const messages::ConfigEntriesCo
 
 }  // namespace
 
-Effect effect_of(const FieldDescriptor& field, const std::string& key, Effect inherited) {
-  // These blocks share their fields with tls.internal_rpc, but only accept connections.
-  if ((key.starts_with("tls.https.") || key.starts_with("tls.dns.") ||
-       key.starts_with("tls.grpc.")) &&
-      (field.name() == "verify_outgoing" || field.name() == "verify_server_hostname"))
-    return field.name() == "verify_outgoing" ? messages::IGNORED : messages::NO_EFFECT;
-  if (field.name() == "use_auto_cert" && !key.starts_with("tls.grpc."))
-    return messages::NO_EFFECT;
-  const auto& options = field.options();
-  return options.HasExtension(messages::effect) ? options.GetExtension(messages::effect)
-                                                : inherited;
-}
-
 messages::result<std::vector<std::string>> effects_of(const messages::Config& given) {
   if (const auto safe = refuse_protective_entries(given.config_entries()); !safe)
     return safe.error();
-  walk done;
-  done.through(given, "", messages::USED);
-  return std::move(done.warnings);
+  std::vector<std::string> warnings;
+  for (const auto& row : setting_table()) {
+    const auto [block, field] = row.place_in(given);
+    if (row.rules.effect() == messages::Setting::NO_EFFECT && is_given(*block, *field) &&
+        !asks_for_nothing(*block, *field))
+      warnings.push_back(row.key.substr(0, row.key.find('[')) + ": has no effect in this version");
+  }
+  warnings.erase(std::unique(warnings.begin(), warnings.end()), warnings.end());
+  return warnings;
 }
 
 }  // namespace troupe::agent

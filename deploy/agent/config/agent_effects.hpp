@@ -1,5 +1,5 @@
 // Which of the keys that were given come to nothing, and which must not: see Effect in
-// config.proto.
+// setting.proto.
 #pragma once
 
 #include <string>
@@ -9,10 +9,6 @@
 #include "messages/result.hpp"
 
 namespace troupe::agent {
-
-// `inherited` is that of the enclosing block.
-messages::Effect effect_of(const google::protobuf::FieldDescriptor& field, const std::string& key,
-                           messages::Effect inherited);
 
 // One line a key that has no effect in this version. Fails with errc::bad_request for the first key
 // that protects something which this version cannot protect.

@@ -41,20 +41,20 @@ std::vector<planned_listener> planned_listeners(const agent_config& config) {
   const auto& at = config.addresses;
   const auto& ports = config.ports;
   const bool enrolls = config.enrollment.wanted;
-  add("serf_lan", {at.serf_lan_bind}, ports.serf_lan, true);
+  add("serf_lan", {config.serf_lan}, ports.serf_lan, true);
   if (config.server) {
-    add("serf_wan", {at.serf_wan_bind}, ports.serf_wan, true);
-    add("server", {at.bind}, ports.server, true);
+    add("serf_wan", {config.serf_wan}, ports.serf_wan, true);
+    add("server", {config.bind_addr}, ports.server, true);
   }
   add("http", at.http, ports.http, true);
-  add("https", at.https, ports.https, enrolls || !config.tls.https.cert_file.empty());
+  add("https", at.https, ports.https, enrolls || !config.resolved_tls.https.cert_file.empty());
   add("grpc", at.grpc, ports.grpc, true);
   auto grpc_tls = at.grpc_tls;
   if (!has_grpc_certificate(config))  // peers have no use for a socket file
     std::erase_if(grpc_tls, [](const auto& address) { return address.starts_with(unix_prefix); });
   add("grpc_tls", grpc_tls, ports.grpc_tls, true);
   add("dns", at.dns, ports.dns, true);
-  add("dns_tls", at.dns, ports.dns_tls, enrolls || !config.tls.dns.cert_file.empty());
+  add("dns_tls", at.dns, ports.dns_tls, enrolls || !config.resolved_tls.dns.cert_file.empty());
   return all;
 }
 
@@ -136,8 +136,8 @@ void close_unusable_grpc_ports(agent_config& config) {
   std::pair first("grpc", &config.ports.grpc);
   std::pair second("grpc_tls", &config.ports.grpc_tls);
   // If the two conflict, the first gives way.
-  if (config.grpc.tls_port_is_default ||
-      (!config.grpc.port_is_default && !has_grpc_certificate(config)))
+  if (!config.source.ports().has_grpc_tls() ||
+      (config.source.ports().has_grpc() && !has_grpc_certificate(config)))
     std::swap(first, second);
   for (const auto& [name, port] : {first, second}) {
     const auto fault = *port > UINT16_MAX ? fmt::format("{} is not a valid port", *port)

@@ -6,7 +6,7 @@
 #include <string>
 
 #include "actors/cluster/snapshots/s3_settings.hpp"
-#include "messages/agent/config.pb.h"
+#include "messages/agent/config_struct.hpp"
 #include "messages/result.hpp"
 
 namespace troupe::agent {
@@ -15,7 +15,7 @@ struct saved_snapshot_options {
   std::string path;
   actors::snapshots::s3_settings s3;  // in its place; neither: none are saved
   std::chrono::nanoseconds interval = std::chrono::hours{1};
-  std::uint64_t keep = 24;
+  std::uint64_t keep = 0;
   std::chrono::nanoseconds keep_for{};  // 0: for ever
 
   bool are_wanted() const { return !path.empty() || !s3.bucket.empty(); }
@@ -24,7 +24,9 @@ struct saved_snapshot_options {
 // The defaults, with AWS_REGION. Credentials are looked up when they are needed.
 actors::snapshots::s3_settings s3_settings_of_environment();
 
-messages::result<void> take_snapshots(const messages::SnapshotsConfig& from,
-                                      saved_snapshot_options& to);
+// Replaces `region` if AWS_REGION is set.
+void take_aws_region(std::string& region);
+
+messages::result<void> take_snapshots(const snapshots_block& from, saved_snapshot_options& to);
 
 }  // namespace troupe::agent

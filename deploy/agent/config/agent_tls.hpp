@@ -5,7 +5,7 @@
 #include <vector>
 
 #include "actors/net/tls_context.hpp"
-#include "messages/agent/config.pb.h"
+#include "messages/agent/config_struct.hpp"
 #include "messages/result.hpp"
 
 namespace troupe::agent {
@@ -25,9 +25,7 @@ struct tls_options {
   bool has_certificate() const { return !internal.cert_file.empty(); }
 };
 
-// The names that settings had at the top before there was a block count where the block says
-// nothing.
-tls_options tls_options_of(const messages::Config& config);
+tls_options tls_options_of(const tls_block& tls);
 
 // "server.dc1.consul": the name of a server's certificate.
 std::string server_name_of(const std::string& datacenter, std::string domain);

@@ -103,7 +103,7 @@ void drop_empty_ca_path(tls_settings& settings, tls_contexts& into) {
 
 result<void> load_listener_contexts(const agent_config& started, const tls_options& wanted,
                                     tls_contexts& into) {
-  const auto& before = started.tls;
+  const auto& before = started.resolved_tls;
   for (const auto& [is_open, was, now, context] :
        {std::tuple(started.ports.https > 0, &before.https, &wanted.https, &into.https),
         std::tuple(started.ports.dns_tls > 0, &before.dns, &wanted.dns, &into.dns),
@@ -130,7 +130,8 @@ result<void> load_grpc_context(const agent_config& started, const tls_options& w
   if (grpc_tls_api_port(started) <= 0)
     return {};
   if (wanted.grpc.cert_file.empty()) {
-    const bool awaits_enrollment = started.tls.grpc.cert_file.empty() && wanted.grpc_uses_enrolled;
+    const bool awaits_enrollment =
+        started.resolved_tls.grpc.cert_file.empty() && wanted.grpc_uses_enrolled;
     return awaits_enrollment ? result<void>() : tls_removed_by_reload("cert_file");
   }
   auto loaded = load_context(into.grpc, wanted.grpc, tls_side::accepts);
@@ -147,13 +148,13 @@ result<void> load_client_contexts(const agent_config& started, tls_settings sett
                                   tls_contexts& into) {
   // A public CA never vouches for a server.
   settings.system_roots = system_trust::never;
-  if (started.tls.seals_links || !settings.cert_file.empty()) {
+  if (started.resolved_tls.seals_links || !settings.cert_file.empty()) {
     // Without verify_outgoing the context only serves to report the certificate's expiry.
     auto loaded = load_context(into.rpc_client, settings, tls_side::dials);
-    if (!loaded && started.tls.seals_links)
+    if (!loaded && started.resolved_tls.seals_links)
       return loaded;
   }
-  if (!started.checks.shows_certificate)
+  if (!started.enable_agent_tls_for_checks)
     return {};
   if (!settings.names_ca_files())
     settings.system_roots = system_trust::always;
@@ -170,7 +171,7 @@ result<void> load_client_contexts(const agent_config& started, tls_settings sett
 }  // namespace
 
 result<void> check_tls_settings(const agent_config& config) {
-  const auto& tls = config.tls;
+  const auto& tls = config.resolved_tls;
   const bool enrolls = config.enrollment.wanted;
   for (const auto& [is_used, settings] :
        {std::pair(tls.seals_links || (config.server && tls.has_certificate()), &tls.internal),
@@ -202,8 +203,8 @@ result<void> check_tls_settings(const agent_config& config) {
 
 result<tls_contexts> load_tls_contexts(const agent_config& started, const tls_options& wanted,
                                        const std::filesystem::path& data_dir) {
-  const bool verifies_rpc =
-      started.tls.seals_links || (started.server && started.tls.refuses_plain_links);
+  const bool verifies_rpc = started.resolved_tls.seals_links ||
+                            (started.server && started.resolved_tls.refuses_plain_links);
   if (verifies_rpc && needs_ca_files_for_rpc(started) && !wanted.internal.names_ca_files())
     return tls_removed_by_reload("the RPC CA");
   const auto options = with_enrolled_credentials(wanted, started.enrollment, data_dir);
@@ -222,7 +223,7 @@ result<tls_contexts> load_tls_contexts(const agent_config& started, const tls_op
 }
 
 result<void> validate_tls_files(const agent_config& config, std::vector<std::string>& warnings) {
-  const auto loaded = load_tls_contexts(config, config.tls, config.data_dir);
+  const auto loaded = load_tls_contexts(config, config.resolved_tls, config.data_dir);
   if (loaded) {
     warnings.insert(warnings.end(), loaded->warnings.begin(), loaded->warnings.end());
     return {};

@@ -87,26 +87,8 @@ result<void> check_meta(const agent_config& config) {
   return {};
 }
 
-struct named_port {
-  const char* name;
-  std::int32_t port;
-  bool needed;
-};
-
 result<void> check_network(const agent_config& config) {
-  const auto& ports = config.ports;
-  const named_port all_ports[] = {
-      {"dns_tls", ports.dns_tls, false},   {"dns", ports.dns, false},
-      {"http", ports.http, false},         {"https", ports.https, false},
-      {"server", ports.server, true},      {"serf_lan", ports.serf_lan, true},
-      {"serf_wan", ports.serf_wan, false},
-  };
-  for (const auto& [name, port, needed] : all_ports) {
-    if (port > 65535 || (needed && port < 1))
-      return invalid_setting("ports." + std::string(name) + ": " + std::to_string(port) +
-                             " is not a valid port");
-  }
-  for (const auto* address : {&config.addresses.advertise, &config.addresses.advertise_wan}) {
+  for (const auto* address : {&config.advertise_addr, &config.advertise_addr_wan}) {
     if (is_any_ip(*address))
       return invalid_setting("Advertise address cannot be 0.0.0.0, :: or [::]");
   }
@@ -115,21 +97,21 @@ result<void> check_network(const agent_config& config) {
 
 result<void> check_values(const agent_config& config) {
   constexpr std::string_view levels[] = {"trace", "debug", "info", "warn", "error"};
-  if (std::find(std::begin(levels), std::end(levels), config.log.level) == std::end(levels))
-    return invalid_setting("Invalid log level: " + config.log.level +
+  if (std::find(std::begin(levels), std::end(levels), config.log_level) == std::end(levels))
+    return invalid_setting("Invalid log level: " + config.log_level +
                            ". Valid log levels are: [TRACE DEBUG INFO WARN ERROR]");
-  if (config.log.syslog && !syslog_facility(config.log.syslog_facility))
-    return invalid_setting("invalid syslog facility: " + config.log.syslog_facility);
-  if (!all(config.ui.content_path,
+  if (config.enable_syslog && !syslog_facility(config.syslog_facility))
+    return invalid_setting("invalid syslog facility: " + config.syslog_facility);
+  if (!all(config.ui_config.content_path,
            [](char c) { return is_letter_or_digit(c) || c == '-' || c == '_' || c == '/'; }))
     return invalid_setting(
         "ui-content-path can only contain alphanumeric, -, _, or /. received: '" +
-        config.ui.content_path + "'");
+        config.ui_config.content_path + "'");
   return {};
 }
 
 result<void> check_gossip_key(const agent_config& config) {
-  if (const auto& key = config.encryption.key; !key.empty()) {
+  if (const auto& key = config.encrypt; !key.empty()) {
     const auto raw = actors::gossip::parse_key(key);
     const auto ring =
         raw ? actors::gossip::keyring::make({*raw}) : result<actors::gossip::keyring>(raw.error());

@@ -1,9 +1,9 @@
 #include "deploy/agent/config/settings_report.hpp"
 
+#include <fmt/format.h>
+#include <fmt/ranges.h>
 #include <google/protobuf/descriptor.h>
 
-#include "deploy/agent/config/agent_changes.hpp"
-#include "deploy/agent/config/agent_effects.hpp"
 #include "deploy/agent/config/effective_settings.hpp"
 #include "messages/json/json_writer.hpp"
 
@@ -11,18 +11,17 @@ namespace troupe::agent {
 
 namespace {
 
-using google::protobuf::Descriptor;
 using google::protobuf::FieldDescriptor;
 
-const char* setting_type(const FieldDescriptor& field) {
+const char* setting_type(const setting_row& row) {
+  const auto& field = row.field();
   if (field.is_map())
     return "map";
   if (field.message_type() != nullptr)
     return field.is_repeated() ? "list of blocks" : "block";
   if (field.is_repeated())
     return "list of strings";
-  const auto notation = field.options().GetExtension(messages::notation);
-  if (notation == messages::DURATION || notation == messages::DURATION_NUMBER)
+  if (row.is_duration())
     return "duration";
   switch (field.cpp_type()) {
     case FieldDescriptor::CPPTYPE_BOOL:
@@ -41,9 +40,7 @@ struct setting_writer {
   void operator()(bool value) const { out.boolean(value); }
   void operator()(std::int64_t value) const { out.number(value); }
   void operator()(double value) const { out.number(value); }
-  void operator()(const std::string& value) const {
-    out.text(is_secret && !value.empty() ? "hidden" : value);
-  }
+  void operator()(const std::string& value) const { out.text(value); }
   void operator()(const std::vector<std::string>& values) const {
     out.begin_array();
     for (const auto& each : values)
@@ -58,63 +55,44 @@ struct setting_writer {
   }
 
   messages::json_writer& out;
-  bool is_secret;
 };
 
-class settings_walk {
- public:
-  settings_walk(const agent_config& config, messages::json_writer& out)
-      : values_(effective_settings(config)), out_(&out) {}
-
-  void block(const Descriptor& type, const std::string& path, messages::Effect inherited) {
-    for (int i = 0; i < type.field_count(); ++i) {
-      const auto& field = *type.field(i);
-      const auto key = path + field.name();
-      const auto effect = effect_of(field, key, inherited);
-      const auto* inside =
-          field.is_map() ? field.message_type()->map_value()->message_type() : field.message_type();
-      if (inside != nullptr && inside->file() == messages::Config::descriptor()->file()) {
-        block(*inside, key + (field.is_repeated() ? "[]." : "."), effect);
-      } else if (key == "connect.ca_config") {
-        setting(key + ".cluster_id", "string", false, effect);
-        block(*messages::CaSettings::descriptor(), key + ".", effect);
-      } else if (key != "connect.ca_config.test_state") {
-        const bool is_secret = field.options().GetExtension(messages::secret) ||
-                               key == "connect.ca_config.private_key";
-        setting(key, setting_type(field), is_secret, effect);
-        if (key == "services" || key == "checks")
-          definition(*inside, key + "[].");
-      }
+// With a row for each key of the blocks whose type is not in config.proto.
+std::vector<setting_row> reported_rows() {
+  std::vector<setting_row> rows;
+  for (const auto& row : setting_table()) {
+    const bool is_ca = row.key == "connect.ca_config";
+    if (!is_ca)
+      rows.push_back(row);
+    for (const auto& rules : row.rules.field()) {
+      const auto& type = *(is_ca ? messages::CaSettings::descriptor() : row.field().message_type());
+      const auto* field = type.FindFieldByName(rules.name());
+      if (is_ca && field == nullptr)  // cluster_id is a UUID too
+        field = &setting_named("node_id").field();
+      rows.push_back({row.key + (is_ca ? "." : "[].") + rules.name(), {field}, rules, {}});
+      rows.back().rules.set_reload(row.rules.reload());
+      rows.back().rules.set_section(row.rules.section());
     }
   }
+  return rows;
+}
 
- private:
-  void definition(const Descriptor& type, const std::string& path) {
-    for (int i = 0; i < type.field_count(); ++i) {
-      const auto& field = *type.field(i);
-      setting(path + field.name(), setting_type(field),
-              field.options().GetExtension(messages::secret), messages::USED);
-    }
+void write_declaration(const setting_row& row, messages::json_writer& out) {
+  const auto& rules = row.rules;
+  const bool is_used = rules.effect() == messages::Setting::USED;
+  out.key("Secret").boolean(row.is_secret());
+  out.key("Reloadable").boolean(is_used && rules.reload());
+  out.key("Effect").text(is_used                                        ? "used"
+                         : rules.effect() == messages::Setting::IGNORED ? "ignored"
+                                                                        : "none");
+  for (const auto& [name, text] :
+       {std::pair("Description", rules.about()), std::pair("Section", rules.section()),
+        std::pair("Default", row.default_text()), std::pair("AliasOf", rules.alias_of()),
+        std::pair("Min", rules.min()), std::pair("Max", rules.max())}) {
+    if (!text.empty())
+      out.key(name).text(text);
   }
-
-  void setting(const std::string& key, const char* type, bool is_secret, messages::Effect effect) {
-    auto& out = *out_;
-    out.key(key).begin_object().key("Type").text(type).key("Value");
-    if (const auto found = values_.find(key); found != values_.end())
-      std::visit(setting_writer{out, is_secret}, found->second);
-    else
-      out.null();
-    out.key("Secret").boolean(is_secret);
-    out.key("Reloadable").boolean(effect == messages::USED && is_reloadable(key));
-    out.key("Effect").text(effect == messages::USED      ? "used"
-                           : effect == messages::IGNORED ? "ignored"
-                                                         : "none");
-    out.end_object();
-  }
-
-  std::map<std::string, setting_value> values_;
-  messages::json_writer* out_;
-};
+}
 
 }  // namespace
 
@@ -122,7 +100,20 @@ std::string settings_report(const agent_config& config) {
   std::string text;
   messages::json_writer out(text, true);
   out.begin_object();
-  settings_walk(config, out).block(*messages::Config::descriptor(), "", messages::USED);
+  const auto values = effective_settings(config);
+  for (const auto& row : reported_rows()) {
+    out.key(row.key).begin_object().key("Type").text(setting_type(row)).key("Value");
+    const auto found = values.find(row.key);
+    if (found == values.end())
+      out.null();
+    else if (row.rules.member() == messages::Setting::WORDS)
+      out.text(
+          fmt::format("{}", fmt::join(std::get<std::vector<std::string>>(found->second), " ")));
+    else
+      std::visit(setting_writer{out}, found->second);
+    write_declaration(row, out);
+    out.end_object();
+  }
   out.end_object();
   return text + "\n";
 }

@@ -8,8 +8,8 @@
 namespace troupe::agent {
 
 // A JSON object with a member for each setting: its type, the value in effect, whether a reload
-// applies it and whether it has an effect. Secrets are "hidden". The value is null where there is
-// none of the setting's own, as for a deprecated name.
+// applies it, whether it has an effect, and its documentation. Secrets are "hidden". The value is
+// null where there is none of the setting's own, as for a deprecated name.
 std::string settings_report(const agent_config& config);
 
 }  // namespace troupe::agent

@@ -38,8 +38,8 @@ bool has_nothing_to_start_from(const agent_config& config,
   const credential_files files(directory.path());
   std::error_code ignored;
   return !config.bootstrap && config.bootstrap_expect == 0 && !has_raft_log(directory) &&
-         config.tls.internal.cert_file.empty() && !fs::exists(files.certificate, ignored) &&
-         !fs::exists(files.ca, ignored);
+         config.resolved_tls.internal.cert_file.empty() &&
+         !fs::exists(files.certificate, ignored) && !fs::exists(files.ca, ignored);
 }
 
 // Whether the server bootstraps by its marker.
@@ -100,15 +100,15 @@ result<bool> enroll_if_needed(const agent_config& config, const storage::data_di
 
 void add_remembered_servers(agent_config& config) {
   const credential_files files(config.data_dir);
-  auto& lan = config.retry_join.addresses;
+  auto& lan = config.retry_join;
   const bool joins_nobody = lan.empty();
   lan = with_remembered_servers(std::move(lan), files.servers);
   // Joining itself succeeds, so the first server is ready without the others, as it was before
   // they came.
   if (joins_nobody && config.server && !lan.empty())
     lan.push_back(
-        messages::host_port(config.addresses.advertise, std::to_string(config.ports.serf_lan)));
-  if (auto& wan = config.retry_join_wan.addresses;
+        messages::host_port(config.advertise_addr, std::to_string(config.ports.serf_lan)));
+  if (auto& wan = config.retry_join_wan;
       config.server && config.primary_datacenter != config.datacenter)
     wan = with_remembered_servers(std::move(wan), files.primary_servers);
 }

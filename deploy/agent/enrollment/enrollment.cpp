@@ -27,6 +27,7 @@
 #include "deploy/agent/cloud_join/cloud_entry.hpp"
 #include "deploy/agent/cloud_join/discovery.hpp"
 #include "deploy/agent/config/agent_addresses.hpp"
+#include "deploy/agent/config/setting_loader.hpp"
 #include "deploy/agent/enrollment/credential_files.hpp"
 #include "deploy/agent/enrollment/local_ca.hpp"
 #include "deploy/agent/node/configured_tokens.hpp"
@@ -38,6 +39,7 @@
 #include "messages/error_reason.hpp"
 #include "messages/failure_text.hpp"
 #include "messages/hcl/config_text.hpp"
+#include "messages/network/host_port.hpp"
 #include "messages/text/ascii.hpp"
 #include "storage/data_dir/data_directory.hpp"
 
@@ -105,7 +107,7 @@ result<certificates::leaf_request> request_with_kept_key(const credential_files&
 
 std::string host_of(const std::string& place) {
   const auto split = actors::split_host_port(place);
-  return split ? split->host : place;
+  return split ? split->host : std::string(messages::without_brackets(place));
 }
 
 // What it asks with, and whom it believes.
@@ -136,7 +138,7 @@ result<introduction> introduction_of(const agent_config& config) {
   // Where it would join, on the port that servers have here.
   made.is_from_retry_join = made.servers.empty();
   for (const auto& each :
-       made.is_from_retry_join ? config.retry_join.addresses : std::vector<std::string>()) {
+       made.is_from_retry_join ? config.retry_join : std::vector<std::string>()) {
     if (!each.starts_with(asks_program))
       made.servers.push_back(cloud_join::is_cloud_entry(each) ? each : host_of(each));
   }
@@ -171,7 +173,8 @@ result<std::vector<actors::link::socket_address>> lookup(const std::string& serv
 }
 
 bool has_ca_files(const agent_config& config) {
-  return !config.tls.internal.ca_file.empty() || !config.tls.internal.ca_path.empty();
+  return !config.resolved_tls.internal.ca_file.empty() ||
+         !config.resolved_tls.internal.ca_path.empty();
 }
 
 result<void> check_trust(const agent_config& config, const introduction& by) {
@@ -186,13 +189,13 @@ result<void> check_trust(const agent_config& config, const introduction& by) {
 result<net::stream_maker> stream_of(const agent_config& config, const introduction& by) {
   if (auto trusted = check_trust(config, by); !trusted)
     return trusted.error();
-  auto settings = config.tls.internal;
+  auto settings = config.resolved_tls.internal;
   if (by.said && !has_ca_files(config))
     settings.authority_fingerprint = by.said->authority;
   auto context = net::tls_context::make(settings, net::tls_side::dials);
   if (!context)
     return context.error();
-  const bool checks_name = by.said || config.tls.checks_server_names;
+  const bool checks_name = by.said || config.resolved_tls.checks_server_names;
   const auto datacenter = !by.said              ? config.datacenter
                           : by.said->federation ? by.said->federation->primary
                                                 : by.said->datacenter;
@@ -286,9 +289,9 @@ result<enrollment_attempt> prepare_attempt(const agent_config& config) {
   plan.own.set_node(config.node_name);
   plan.own.set_datacenter(config.datacenter);
   plan.own.set_server(config.server);
-  plan.from_address = config.addresses.bind;
+  plan.from_address = config.bind_addr;
   plan.connect_time = answer_timeout;
-  plan.time = messages::limits::link_handshake_timeout;
+  plan.time = messages::limits::link_longest_dial;
   plan.make_stream = *stream;
   return attempt;
 }
@@ -430,7 +433,9 @@ result<void> check_enrollment(const agent_config& config) {
 
 result<void> check_join_token(const std::string& token, const certificates::join_token& claims,
                               bool as_server) {
-  const agent_config defaults;
+  agent_config defaults;
+  if (auto loaded = load_settings({}, false, defaults, defaults.warnings); !loaded)
+    return loaded;
   const auto stream = stream_of(defaults, {token, claims, claims.servers});
   if (!stream)
     return stream.error();
@@ -468,7 +473,7 @@ messages::EnrollRequest enrollment_request(const agent_config& config) {
     request.add_names(name);
   for (const auto& address : config.enrollment.addresses)
     request.add_addresses(address);
-  request.add_addresses(config.addresses.advertise);
+  request.add_addresses(config.advertise_addr);
   return request;
 }
 

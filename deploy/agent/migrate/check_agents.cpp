@@ -243,9 +243,9 @@ void check_configuration(const std::vector<std::string>& paths, const std::strin
     found.add({severity::note, "configuration",
                "This agent leaves on SIGTERM, which ends the sessions of its node.",
                "Stop it with SIGKILL for the cut-over."});
-  if (!config->server && config->acl.enabled && config->acl.agent_token.empty() &&
-      config->acl.default_token.empty() && !config->enrollment.by_token &&
-      !config->acl.keeps_tokens)
+  if (!config->server && config->acl.enabled && config->acl.tokens.agent.empty() &&
+      config->acl.tokens.default_.empty() && !config->enrollment.by_token &&
+      !config->acl.enable_token_persistence)
     found.add({severity::warning, "tokens",
                "This client has no agent token in its configuration, and one that was set through "
                "the API is lost at a restart.",

@@ -62,8 +62,7 @@ result<storage::server_storage> import_and_open(const storage::data_directory& d
   messages::RaftServer self;
   self.set_id(id);
   self.set_node(config.node_name);
-  self.set_address(
-      messages::host_port(config.addresses.advertise, std::to_string(config.ports.server)));
+  self.set_address(messages::host_port(config.advertise_addr, std::to_string(config.ports.server)));
   auto done = storage::request_import(directory);
   if (done)
     done = storage::import_snapshot(directory, file, self, actors::random_seed() | 1U,

@@ -87,7 +87,7 @@ messages::result<std::shared_ptr<actors::tokens::told_access>> make_client_acces
     const agent_config& config, actors::tokens::local_rules rules) {
   actors::tokens::client_acl_options options;
   options.enabled = config.acl.enabled;
-  options.token_ttl = config.acl.token_ttl;
+  options.token_ttl = config.token_ttl();
   if (config.acl.down_policy == "allow")
     options.down = actors::tokens::down_policy::allow;
   if (config.acl.down_policy == "deny")

@@ -10,9 +10,10 @@ namespace troupe::agent {
 namespace {
 
 // In the order of agent_token.
-actors::agent_tokens::all_secrets configured_secrets(const acl_options& acl) {
-  return {acl.default_token,     acl.agent_token, acl.recovery_token,
-          acl.replication_token, acl.dns_token,   acl.config_file_token};
+actors::agent_tokens::all_secrets configured_secrets(const acl_block& acl) {
+  const auto& own = acl.tokens;
+  return {own.default_,    own.agent, own.agent_recovery,
+          own.replication, own.dns,   own.config_file_service_registration};
 }
 
 void warn_token_overridden(actors::agent_token which) {
@@ -24,7 +25,7 @@ void warn_token_overridden(actors::agent_token which) {
 
 messages::result<void> load_tokens(actors::agent_tokens& tokens, const agent_config& config) {
   reload_tokens(tokens, config);
-  if (!config.acl.keeps_tokens || config.data_dir.empty())
+  if (!config.acl.enable_token_persistence || config.data_dir.empty())
     return {};
   const auto file = std::filesystem::path(config.data_dir) / "acl-tokens.json";
   if (auto kept = actors::tokens::keep_tokens(tokens, file); !kept)

@@ -25,7 +25,7 @@ std::uint32_t whole_seconds(duration value) {
 }
 
 void take_answers(const agent_config& config, dns::dns_settings& to) {
-  const auto& from = config.dns;
+  const auto& from = config.dns_config;
   to.node_name = config.node_name;
   to.datacenter = config.datacenter;
   to.primary_datacenter = config.primary_datacenter;
@@ -36,7 +36,7 @@ void take_answers(const agent_config& config, dns::dns_settings& to) {
   to.allow_stale = from.allow_stale;
   to.max_stale = std::chrono::duration_cast<std::chrono::milliseconds>(from.max_stale);
   to.only_passing = from.only_passing;
-  to.locality = config.locality;
+  to.locality = config.node_locality();
   to.prioritize_by_locality = from.prioritize_by_locality;
   to.use_cache = from.use_cache;
   to.uses_wan_addresses = config.translate_wan_addrs;
@@ -46,9 +46,11 @@ void take_answers(const agent_config& config, dns::dns_settings& to) {
   to.udp_answer_limit = from.udp_answer_limit;
   to.a_record_limit = from.a_record_limit;
   to.node_meta_txt = from.enable_additional_node_meta_txt;
-  to.soa = {from.soa_refresh_s, from.soa_retry_s, from.soa_expire_s, from.soa_min_ttl_s};
+  const auto seconds = [](std::int64_t count) { return static_cast<std::uint32_t>(count); };
+  to.soa = {seconds(from.soa.refresh), seconds(from.soa.retry), seconds(from.soa.expire),
+            seconds(from.soa.min_ttl)};
   to.recursor_timeout = from.recursor_timeout;
-  to.random_recursors = from.random_recursors;
+  to.random_recursors = from.recursor_strategy == "random";
 }
 
 }  // namespace
@@ -110,7 +112,7 @@ result<std::unique_ptr<dns_front>> dns_front::open(caf::actor_system& system,
                                      .random_seed = actors::random_seed(),
                                      .cache = needs.cache,
                                      .fallback = fallback,
-                                     .access = config.acl.enforces ? needs.access : nullptr}));
+                                     .access = config.acl.enforce ? needs.access : nullptr}));
     lanes.push_back({&thread, actors.back().entry});
   }
   front->parts_->server = std::make_unique<dns::dns_server>(std::move(lanes));
@@ -131,7 +133,8 @@ result<std::unique_ptr<dns_front>> dns_front::open(caf::actor_system& system,
 }
 
 result<void> dns_front::check(const agent_config& config) {
-  const bool has_certificate = !config.tls.dns.cert_file.empty() || config.enrollment.wanted;
+  const bool has_certificate =
+      !config.resolved_tls.dns.cert_file.empty() || config.enrollment.wanted;
   if (config.ports.dns < 0 && (config.ports.dns_tls <= 0 || !has_certificate))
     return {};
   const auto settings = dns_settings_of(config);

@@ -42,7 +42,8 @@ struct pool_plan {
   messages::Member self;
   gossip::swim::swim_settings swim;
   gossip::serf::serf_settings serf;
-  gossip_options options;
+  gossip_block options;
+  messages::allowed_networks allowed_cidrs;
   duration reconnect_timeout;
 };
 
@@ -50,13 +51,14 @@ pool_plan lan_plan(const agent_config& config, const std::string& id) {
   pool_plan plan{"gossip.lan",
                  "local",
                  gossip::serf::pool_kind::lan,
-                 config.addresses.serf_lan_bind,
-                 config.addresses.advertise,
+                 config.serf_lan,
+                 config.advertise_addr,
                  config.ports.serf_lan,
                  lan_member(config, id),
                  gossip::swim::swim_settings::lan(),
                  gossip::serf::consul_lan(),
                  config.gossip_lan,
+                 config.serf_lan_allowed_cidrs,
                  config.reconnect_timeout};
   return plan;
 }
@@ -65,19 +67,20 @@ pool_plan wan_plan(const agent_config& config, const std::string& id) {
   return {"gossip.wan",
           "remote",
           gossip::serf::pool_kind::wan,
-          config.addresses.serf_wan_bind,
-          config.addresses.advertise_wan,
+          config.serf_wan,
+          config.advertise_addr_wan,
           config.ports.serf_wan,
           wan_member(config, id),
           gossip::swim::swim_settings::wan(),
           gossip::serf::consul_wan(),
           config.gossip_wan,
+          config.serf_wan_allowed_cidrs,
           config.reconnect_timeout_wan};
 }
 
 // The keyring on disk wins over the key of the configuration, which only begins one.
 result<std::vector<std::string>> find_keys(const agent_config& config, const fs::path& file) {
-  const bool is_kept = config.encryption.keeps_keyring;
+  const bool is_kept = !config.disable_keyring_file;
   std::error_code ignored;
   if (is_kept && fs::exists(file, ignored)) {
     const auto text = actors::read_text_file(file);
@@ -91,9 +94,9 @@ result<std::vector<std::string>> find_keys(const agent_config& config, const fs:
                                  file.string(), keys.error().detail)};
     return keys;
   }
-  if (config.encryption.key.empty())
+  if (config.encrypt.empty())
     return std::vector<std::string>{};
-  auto key = gossip::parse_key(config.encryption.key);
+  auto key = gossip::parse_key(config.encrypt);
   if (!key)
     return key.error();
   std::vector<std::string> keys{*key};
@@ -114,18 +117,17 @@ result<gossip::endpoint> endpoint_of(const std::string& address, std::int32_t po
   return gossip::endpoint{*ip, static_cast<std::uint16_t>(port)};
 }
 
-void take_options(const gossip_options& from, actors::gossip_member_settings& to) {
+void take_options(const gossip_block& from, actors::gossip_member_settings& to) {
   auto& swim = to.pool.swim;
   swim.gossip_nodes = from.gossip_nodes;
   swim.gossip_interval = from.gossip_interval;
   swim.probe_interval = from.probe_interval;
   swim.probe_timeout = from.probe_timeout;
-  swim.retransmit_multiplier = from.retransmit_multiplier;
-  swim.suspicion_multiplier = from.suspicion_multiplier;
+  swim.retransmit_multiplier = from.retransmit_mult;
+  swim.suspicion_multiplier = from.suspicion_mult;
   swim.frees_names_of_the_dead = true;
-  to.pool.allowed_cidrs = from.allowed_cidrs;
   to.pool.serf.gossip_interval = from.gossip_interval;
-  to.pool.serf.retransmit_multiplier = from.retransmit_multiplier;
+  to.pool.serf.retransmit_multiplier = from.retransmit_mult;
 }
 
 result<actors::gossip_member_settings> member_settings(const agent_config& config,
@@ -139,7 +141,7 @@ result<actors::gossip_member_settings> member_settings(const agent_config& confi
   auto advertise = endpoint_of(plan.advertise, plan.port);
   if (!bind || !advertise)
     return bind ? advertise.error() : bind.error();
-  if (!plan.options.allowed_cidrs.allows(plan.advertise))
+  if (!plan.allowed_cidrs.allows(plan.advertise))
     return failure{
         errc::bad_request,
         fmt::format("serf_{}_allowed_cidrs must include this agent's advertise address, {}",
@@ -149,19 +151,20 @@ result<actors::gossip_member_settings> member_settings(const agent_config& confi
   made.pool.swim = plan.swim;
   made.pool.serf = plan.serf;
   take_options(plan.options, made);
+  made.pool.allowed_cidrs = plan.allowed_cidrs;
   auto& serf = made.pool.serf;
   serf.node_name = plan.self.name();
   serf.tags.insert(plan.self.tags().begin(), plan.self.tags().end());
   if (config.exclude_unresponsive_nodes && plan.kind == gossip::serf::pool_kind::lan) {
-    made.pool.exclusion = config.exclusion;
+    made.pool.exclusion = config.exclusion();
     serf.tags[gossip::exclusion::observer_tag] = "1";
   }
   serf.reconnect_timeout = plan.reconnect_timeout;
-  serf.coordinates = config.coordinates_enabled;
+  serf.coordinates = !config.disable_coordinates;
   serf.rejoin_after_leave = config.rejoin_after_leave;
   made.pool.filter = {plan.kind, serf.node_name, id, config.datacenter, true};
-  made.pool.frames.verifies_incoming = config.encryption.verify_incoming;
-  made.pool.frames.encrypts_outgoing = config.encryption.verify_outgoing;
+  made.pool.frames.verifies_incoming = config.encrypt_verify_incoming;
+  made.pool.frames.encrypts_outgoing = config.encrypt_verify_outgoing;
   if (plan.kind == gossip::serf::pool_kind::wan)
     made.pool.stream_timeout = stream_timeout_wan;
   const auto folder = data_dir / "serf";
@@ -170,7 +173,7 @@ result<actors::gossip_member_settings> member_settings(const agent_config& confi
   if (!keys)
     return keys.error();
   made.keys = std::move(*keys);
-  if (config.encryption.keeps_keyring && !made.keys.empty())
+  if (!config.disable_keyring_file && !made.keys.empty())
     made.key_file = key_file.string();
   if (!config.drill.empty()) {  // no join can succeed in either direction
     constexpr std::size_t key_bytes = 32;
@@ -219,7 +222,7 @@ result<std::unique_ptr<gossip_pools>> gossip_pools::start(caf::actor_system& sys
 
 result<void> gossip_pools::check(const agent_config& config) {
   auto without_files = config;
-  without_files.encryption.keeps_keyring = false;
+  without_files.disable_keyring_file = true;
   std::vector<pool_plan> plans{lan_plan(config, config.node_id)};
   if (config.server && config.ports.serf_wan > 0)
     plans.push_back(wan_plan(config, config.node_id));
@@ -256,14 +259,26 @@ gossip_pools::~gossip_pools() {
 
 void gossip_pools::join(const agent_config& config, const std::function<void()>& joined,
                         const std::function<void(std::string)>& gave_up) {
-  if (config.retry_join.addresses.empty())
+  if (config.retry_join.empty())
     joined();
   else
-    lan_join_ = spawn_joining(
-        *system_, {lan_, "LAN", config.retry_join, home_, joined, gave_up, config.node_name});
-  if (wan_ && !config.retry_join_wan.addresses.empty())
-    wan_join_ = spawn_joining(*system_, {wan_, "WAN", config.retry_join_wan, home_, [] {}, gave_up,
-                                         config.node_name + "." + config.datacenter});
+    lan_join_ =
+        spawn_joining(*system_, {lan_,
+                                 "LAN",
+                                 {config.retry_join, config.retry_interval, config.retry_max},
+                                 home_,
+                                 joined,
+                                 gave_up,
+                                 config.node_name});
+  if (wan_ && !config.retry_join_wan.empty())
+    wan_join_ = spawn_joining(
+        *system_, {wan_,
+                   "WAN",
+                   {config.retry_join_wan, config.retry_interval_wan, config.retry_max_wan},
+                   home_,
+                   [] {},
+                   gave_up,
+                   config.node_name + "." + config.datacenter});
 }
 
 void gossip_pools::stop_joining() {

@@ -70,11 +70,11 @@ void api_listeners::open_grpc() {
   const auto& sockets = config.unix_sockets;
   grpc = std::make_shared<gateway::grpc::server>(
       *host.threads.back(),
-      gateway::grpc::keepalive_settings{config.grpc.keepalive_interval,
-                                        config.grpc.keepalive_timeout},
+      gateway::grpc::keepalive_settings{config.performance.grpc_keepalive_interval,
+                                        config.performance.grpc_keepalive_timeout},
       gateway::socket_file_rights{sockets.user, sockets.group, sockets.mode});
   // load_tls() has warned of a port whose files are unusable.
-  if (security.tls.grpc->load() == nullptr && !config.tls.grpc.cert_file.empty())
+  if (security.tls.grpc->load() == nullptr && !config.resolved_tls.grpc.cert_file.empty())
     config.ports.grpc_tls = -1;
   if (!has_grpc_certificate(config))  // peers have no use for a socket file
     std::erase_if(config.addresses.grpc_tls,
@@ -83,7 +83,7 @@ void api_listeners::open_grpc() {
                     actors::net::make_plain_stream});
   grpc_port secure{"ports.grpc_tls", config.addresses.grpc_tls, config.ports.grpc_tls,
                    actors::net::accept_tls(security.tls.grpc)};
-  if (config.server && is_peering_enabled(config.source)) {
+  if (config.server && config.peering.enabled) {
     server.peering_claim = std::make_shared<actors::net::socket_claim>();
     secure.claim = [slot = server.peering_claim](auto& socket, const auto& first) {
       return *slot && (*slot)(socket, first);
@@ -118,10 +118,10 @@ void api_listeners::start_grpc() {
     host.own(
         gateway::grpc::spawn_services(*host.system, home,
                                       {.datacenter = config.datacenter,
-                                       .connect_enabled = config.connect_enabled,
+                                       .connect_enabled = config.connect.enabled,
                                        .acl_enabled = config.acl.enabled,
-                                       .acl_enforced = config.acl.enforces,
-                                       .allow_write_from = config.http.allow_write_from,
+                                       .acl_enforced = config.acl.enforce,
+                                       .allow_write_from = config.http_config.allow_write_http_from,
                                        .router = rpc.routers.back(),
                                        .access = security.access,
                                        .dns = resolver.entry,

@@ -8,7 +8,6 @@
 #include <caf/send.hpp>
 #include <fmt/format.h>
 
-#include "deploy/agent/config/agent_config_peering.hpp"
 #include "deploy/agent/config/agent_config_ui.hpp"
 #include "deploy/agent/logging/audit_sinks.hpp"
 #include "gateway/http/audit/auditor.hpp"
@@ -28,30 +27,30 @@ gateway::gateway_options gateway_options_of(const agent_config& config) {
   options.dns_domain = config.domain;
   options.revision = fmt::format("troupe-{}", messages::troupe_version);
   options.pretty = config.dev;
-  options.response_headers.assign(config.http.response_headers.begin(),
-                                  config.http.response_headers.end());
-  options.block_endpoints = config.http.block_endpoints;
-  options.allow_write_from = config.http.allow_write_from;
-  options.use_cache = config.http.use_cache;
+  options.response_headers.assign(config.http_config.response_headers.begin(),
+                                  config.http_config.response_headers.end());
+  options.block_endpoints = config.http_config.block_endpoints;
+  options.allow_write_from = config.http_config.allow_write_http_from;
+  options.use_cache = config.http_config.use_cache;
   options.uses_wan_addresses = config.translate_wan_addrs;
   options.profiles_enabled = config.enable_debug;
-  options.coordinates_enabled = config.coordinates_enabled;
-  options.ui_enabled = config.ui.enabled || !config.ui.directory.empty();
+  options.coordinates_enabled = !config.disable_coordinates;
+  options.ui_enabled = config.ui_config.enabled || !config.ui_config.dir.empty();
   options.primary_datacenter = config.primary_datacenter;
-  options.ui_content_path = config.ui.content_path;
-  options.ui_dir = config.ui.directory;
+  options.ui_content_path = config.ui_config.content_path;
+  options.ui_dir = config.ui_config.dir;
   options.metrics =
       std::make_shared<gateway::ui_metrics>(read_ui_metrics(config.source.ui_config()).valid);
   options.acl_enabled = config.acl.enabled;
   options.acl_default_policy = config.acl.enabled ? config.acl.default_policy : "allow";
   options.default_intention_policy = config.default_intention_policy;
-  options.connect_enabled = config.connect_enabled;
-  options.peering_enabled = is_peering_enabled(config.source);
+  options.connect_enabled = config.connect.enabled;
+  options.peering_enabled = config.peering.enabled;
   options.acl_down_policy = config.acl.down_policy;
   options.validates_keys = !config.disable_kv_key_validation;
   options.filters_unprintable_paths = !config.disable_http_unprintable_char_filter;
-  options.kv_value_bytes_max = config.limits.kv_value_bytes_max;
-  options.txn_bytes_max = config.limits.txn_request_bytes_max;
+  options.kv_value_bytes_max = config.limits.kv_max_value_size;
+  options.txn_bytes_max = config.limits.txn_max_req_len;
   options.default_query_time = config.default_query_time;
   options.max_query_time = config.max_query_time;
   options.discovery_max_stale = config.discovery_max_stale;
@@ -63,11 +62,11 @@ gateway::connection_options connection_options_of(const agent_config& config) {
     return std::max(std::chrono::ceil<std::chrono::seconds>(value), std::chrono::seconds{1});
   };
   gateway::connection_options options;
-  options.header_bytes_max = config.http.header_bytes_max;
-  options.header_timeout = seconds(config.http.read_header_timeout);
-  options.idle_timeout = seconds(config.http.idle_timeout);
-  options.body_timeout = seconds(config.http.read_timeout);
-  options.answer_timeout = seconds(config.http.write_timeout);
+  options.header_bytes_max = config.http_config.max_header_bytes;
+  options.header_timeout = seconds(config.http_config.read_header_timeout);
+  options.idle_timeout = seconds(config.http_config.idle_timeout);
+  options.body_timeout = seconds(config.http_config.read_timeout);
+  options.answer_timeout = seconds(config.http_config.write_timeout);
   return options;
 }
 

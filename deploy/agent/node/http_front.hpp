@@ -39,7 +39,7 @@ struct http_front_needs {
   actors::event_actor events = {};
   actors::leaf_keeper_actor leaves = {};
   // Of one address; a reload changes it.
-  actors::shared_number connections_per_client_max = messages::limits::connections_per_client_max;
+  actors::shared_number connections_per_client_max = 0;
   actors::access_rules access = {};  // null: everybody may do everything
   std::shared_ptr<actors::agent_tokens> tokens = {};
   actors::net::current_tls tls = {};  // of HTTPS

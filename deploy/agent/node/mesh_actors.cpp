@@ -33,7 +33,8 @@ bool ends_its_container() {
 std::chrono::milliseconds orphan_timeout_of(const agent_config& config) {
   if (config.dev || config.data_dir.empty())
     return {};
-  return std::chrono::duration_cast<std::chrono::milliseconds>(config.hosted_sidecars_timeout);
+  return std::chrono::duration_cast<std::chrono::milliseconds>(
+      config.connect.hosted_sidecars_timeout);
 }
 
 void end_sidecar_hosts(const std::filesystem::path& data_dir, bool keeps_configurations) {
@@ -62,9 +63,9 @@ void agent_actors::start_mesh() {
       {.datacenter = config.datacenter,
        .node = config.node_name,
        .dns_domains = {config.domain, config.alt_domain},
-       .address = config.addresses.advertise,
-       .locality = config.locality,
-       .merges_central_config = config.central_service_config,
+       .address = config.advertise_addr,
+       .locality = config.node_locality(),
+       .merges_central_config = config.enable_central_service_config,
        .default_allow = configured_default_allow(config),
        .router = rpc.routers.front(),
        .cache = rpc.cache,
@@ -73,7 +74,7 @@ void agent_actors::start_mesh() {
        .access = security.access,
        .random_seed = actors::random_seed()});
   mesh_actors started{caf::actor_cast<caf::actor>(host.own(configs)), nullptr};
-  if (config.hosted_sidecars) {
+  if (config.connect.hosted_sidecars) {
     sidecar_thread = std::make_unique<actors::io_thread>(*host.system);
     sidecar_thread->start("sidecars");
     started.hosted = caf::actor_cast<caf::actor>(

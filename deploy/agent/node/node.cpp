@@ -97,7 +97,7 @@ node::parts::~parts() {
 }
 
 result<void> node::parts::start(callbacks tell) {
-  actors::set_hold_timeout(config.rpc_hold_timeout);
+  actors::set_hold_timeout(config.performance.rpc_hold_timeout);
   if (auto opened = data.open_data(security); !opened)
     return opened;
   if (auto loaded = security.load_tls(config); !loaded)

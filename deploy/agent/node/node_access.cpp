@@ -47,10 +47,10 @@ messages::result<void> node_security::start_access() {
       .datacenter = config.datacenter,
       .node = config.node_name,
       .allows_otherwise = given.default_policy == "allow",
-      .lists_need_permission = given.lists_need_permission,
+      .lists_need_permission = given.enable_key_list_policy,
       .own = tokens,
       .unix_now_ns = actors::unix_now_ns,
-      .noted = given.enforces ? nullptr : std::make_shared<actors::noted_refusals>()};
+      .noted = given.enforce ? nullptr : std::make_shared<actors::noted_refusals>()};
   if (config.server) {
     if (!data.is_primary())
       primary_tokens = std::make_shared<actors::primary_tokens>();
@@ -106,7 +106,7 @@ void rpc_actors::give_access(actors::router::router_needs& needs, actors::io_thr
   if (data.is_primary())
     return;
   needs.primary_datacenter = config.primary_datacenter;
-  needs.token_replication = config.acl.token_replication;
+  needs.token_replication = config.token_replication;
   needs.resolution.tokens = security.primary_tokens;
   needs.resolution.followed_cluster = [this]() -> messages::result<std::uint64_t> {
     const auto txn = storage::read_transaction::open(data.storage.machine->state());
@@ -117,12 +117,12 @@ void rpc_actors::give_access(actors::router::router_needs& needs, actors::io_thr
       return *failed;
     return followed;
   };
-  needs.resolution.initial_management = config.acl.initial_management;
+  needs.resolution.initial_management = config.acl.tokens.initial_management;
   needs.resolution.replication_token = [this] {
     return security.tokens->get(actors::agent_token::replication);
   };
   if (config.acl.down_policy == "deny")
-    needs.resolution.outage_ttl = config.acl.token_ttl;
+    needs.resolution.outage_ttl = config.token_ttl();
   if (config.acl.enabled)
     needs.acl_replication = [report = server.acl_replication] { return *report->load(); };
 }

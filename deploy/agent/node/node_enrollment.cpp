@@ -30,11 +30,11 @@ std::string without_dot(std::string domain) {
   return domain;
 }
 
-void write_access(const acl_options& acl, m::json_writer& out) {
+void write_access(const acl_block& acl, m::json_writer& out) {
   out.key("acl").begin_object().key("enabled").boolean(acl.enabled);
   out.key("default_policy").text(acl.default_policy).key("down_policy").text(acl.down_policy);
-  out.key("enable_key_list_policy").boolean(acl.lists_need_permission);
-  out.key("enforce").boolean(acl.enforces).end_object();
+  out.key("enable_key_list_policy").boolean(acl.enable_key_list_policy);
+  out.key("enforce").boolean(acl.enforce).end_object();
 }
 
 // A file of configuration, in JSON.
@@ -50,14 +50,14 @@ std::string shared_configuration(const agent_config& config, const std::string& 
   out.key("domain").text(without_dot(config.domain));
   if (!gossip_key.empty()) {
     out.key("encrypt").text(gossip_key);
-    out.key("encrypt_verify_incoming").boolean(config.encryption.verify_incoming);
-    out.key("encrypt_verify_outgoing").boolean(config.encryption.verify_outgoing);
+    out.key("encrypt_verify_incoming").boolean(config.encrypt_verify_incoming);
+    out.key("encrypt_verify_outgoing").boolean(config.encrypt_verify_outgoing);
   }
   write_access(config.acl, out);
   out.key("tls").begin_object().key("internal_rpc").begin_object();
-  out.key("verify_incoming").boolean(config.tls.refuses_plain_links);
-  out.key("verify_outgoing").boolean(config.tls.seals_links);
-  out.key("verify_server_hostname").boolean(config.tls.checks_server_names);
+  out.key("verify_incoming").boolean(config.resolved_tls.refuses_plain_links);
+  out.key("verify_outgoing").boolean(config.resolved_tls.seals_links);
+  out.key("verify_server_hostname").boolean(config.resolved_tls.checks_server_names);
   out.end_object().end_object().key("retry_join").begin_array();
   for (const auto& each : retry_join)
     out.text(each);
@@ -75,8 +75,8 @@ std::vector<std::string> shared_addresses(std::vector<std::string> configured,
 
 // This server first.
 std::vector<std::string> lan_addresses(const agent_config& config, const credential_files& files) {
-  const auto own = m::host_port(config.addresses.advertise, std::to_string(config.ports.serf_lan));
-  auto all = shared_addresses(config.retry_join.addresses, files.servers);
+  const auto own = m::host_port(config.advertise_addr, std::to_string(config.ports.serf_lan));
+  auto all = shared_addresses(config.retry_join, files.servers);
   std::erase(all, own);
   all.insert(all.begin(), own);
   return all;
@@ -167,7 +167,7 @@ m::EnrollmentTerms node_security::enrollment_terms() const {
   const auto gossip_key = gossip_pools::present_key(config, data.directory->path());
   terms.set_configuration(
       shared_configuration(config, gossip_key, config.datacenter, lan_addresses(config, files)));
-  terms.add_servers(m::host_port(config.addresses.advertise, std::to_string(config.ports.server)));
+  terms.add_servers(m::host_port(config.advertise_addr, std::to_string(config.ports.server)));
   for (const auto all = view.servers->all(); const auto& [server, link] : *all) {
     if (link.server.datacenter() == config.datacenter)
       terms.add_servers(m::host_port(link.server.address(), std::to_string(link.server.port())));
@@ -175,13 +175,12 @@ m::EnrollmentTerms node_security::enrollment_terms() const {
   if (!data.is_primary()) {
     auto& secondary = *terms.mutable_secondary();
     secondary.set_replication_token(tokens->get(actors::agent_token::replication));
-    secondary.set_token_replication(config.acl.token_replication.value_or(false));
-    for (const auto& address :
-         shared_addresses(config.retry_join_wan.addresses, files.primary_servers))
+    secondary.set_token_replication(config.token_replication.value_or(false));
+    for (const auto& address : shared_addresses(config.retry_join_wan, files.primary_servers))
       secondary.add_retry_join_wan(address);
   } else if (config.ports.serf_wan > 0) {
     auto& federation = *terms.mutable_federation();
-    const auto& own = config.addresses.advertise_wan;
+    const auto& own = config.advertise_addr_wan;
     federation.set_configuration(shared_configuration(config, gossip_key, {}, {}));
     federation.add_retry_join_wan(m::host_port(own, std::to_string(config.ports.serf_wan)));
     *federation.mutable_servers() = terms.servers();

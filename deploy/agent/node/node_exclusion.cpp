@@ -11,18 +11,18 @@ namespace troupe::agent {
 
 void server_actors::start_node_excluder() {
   excluder = host.own(actors::gossip::exclusion::spawn_node_excluder(
-      *host.system,
-      {.timing = config.exclude_unresponsive_nodes ? std::optional(config.exclusion) : std::nullopt,
-       .state = &data.storage.machine->state(),
-       .raft_peer = raft.peer,
-       .state_machine = raft.state_machine,
-       .pool = members.gossip->lan()}));
+      *host.system, {.timing = config.exclude_unresponsive_nodes ? std::optional(config.exclusion())
+                                                                 : std::nullopt,
+                     .state = &data.storage.machine->state(),
+                     .raft_peer = raft.peer,
+                     .state_machine = raft.state_machine,
+                     .pool = members.gossip->lan()}));
   host.add_handler<actors::answerer::node_excluder>(excluder);
 }
 
 void membership::start_observer(const actors::router_actor& router) {
   if (config.exclude_unresponsive_nodes)
-    observed->store(std::make_shared<messages::exclusion_timing>(config.exclusion));
+    observed->store(std::make_shared<messages::exclusion_timing>(config.exclusion()));
   caf::anon_send(gossip->lan(), router);
 }
 
@@ -31,10 +31,10 @@ void membership::reload_exclusion(const agent_config& wanted,
                                   const actors::node_excluder_actor& excluder) const {
   messages::ExclusionSettings settings;
   settings.set_enabled(wanted.exclude_unresponsive_nodes);
-  settings.set_probe_interval_ns(wanted.exclusion.probe_interval.count());
-  settings.set_timeout_ns(wanted.exclusion.timeout.count());
+  settings.set_probe_interval_ns(wanted.exclusion().probe_interval.count());
+  settings.set_timeout_ns(wanted.exclusion().timeout.count());
   observed->store(settings.enabled()
-                      ? std::make_shared<messages::exclusion_timing>(wanted.exclusion)
+                      ? std::make_shared<messages::exclusion_timing>(wanted.exclusion())
                       : nullptr);
   caf::anon_send(gossip->lan(), settings);
   if (excluder)

@@ -6,7 +6,7 @@
 namespace troupe::agent {
 
 void server_actors::start_check_coordinator() {
-  if (config.checks.external)
+  if (config.external_checks.enabled)
     host.add_handler<actors::answerer::check_coordinator>(
         host.own(actors::external::spawn_check_coordinator(
             *host.system,
@@ -14,8 +14,8 @@ void server_actors::start_check_coordinator() {
 }
 
 void agent_actors::start_external_checker() {
-  const auto& networks = config.checks.external_targets;
-  if (!config.checks.external || networks.cidrs().empty())
+  const auto& networks = config.external_checks.allowed_cidrs;
+  if (!config.external_checks.enabled || networks.cidrs().empty())
     return;
   // Other people define these checks. A proxy would hide their targets, and the agent's certificate
   // is not theirs to use.
@@ -28,8 +28,8 @@ void agent_actors::start_external_checker() {
       *host.system,
       {.node = config.node_name,
        .allowed_cidrs = networks.cidrs(),
-       .output_interval = config.checks.update_interval,
-       .discards_output = config.checks.discard_output,
+       .output_interval = config.check_update_interval,
+       .discards_output = config.discard_check_output,
        .router = rpc.own_routers.front(),
        .start_prober = std::bind_front(&prober_factory::start_external, external_probers.get())}));
 }

@@ -23,10 +23,6 @@ namespace troupe::agent {
 
 namespace {
 
-bool is_v6(const std::string& address) {
-  return address.find(':') != std::string::npos;
-}
-
 void describe_program(const agent_config& config, messages::AgentSelf& self) {
   auto& stats = *self.mutable_stats();
   auto& build = *stats["build"].mutable_values();
@@ -49,7 +45,7 @@ void describe_program(const agent_config& config, messages::AgentSelf& self) {
 }
 
 // Nomad chooses its Envoy image and finds the gRPC port here.
-void describe_xds(const port_numbers& ports, google::protobuf::Struct& xds) {
+void describe_xds(const ports_block& ports, google::protobuf::Struct& xds) {
   auto& fields = *xds.mutable_fields();
   auto& proxies = *fields["SupportedProxies"].mutable_struct_value()->mutable_fields();
   for (const auto version : gateway::grpc::envoy_versions)
@@ -102,16 +98,12 @@ messages::Node catalog_node(const agent_config& config, const std::string& id) {
   messages::Node node;
   node.set_id(id);
   node.set_node(config.node_name);
-  node.set_address(config.addresses.advertise);
+  node.set_address(config.advertise_addr);
   node.set_datacenter(config.datacenter);
-  if (messages::is_located(config.locality))
-    *node.mutable_locality() = config.locality;
-  auto& tagged = *node.mutable_tagged_addresses();
-  tagged["lan"] = config.addresses.advertise;
-  tagged["wan"] = config.addresses.advertise_wan;
-  tagged[is_v6(config.addresses.advertise) ? "lan_ipv6" : "lan_ipv4"] = config.addresses.advertise;
-  tagged[is_v6(config.addresses.advertise_wan) ? "wan_ipv6" : "wan_ipv4"] =
-      config.addresses.advertise_wan;
+  if (messages::is_located(config.node_locality()))
+    *node.mutable_locality() = config.node_locality();
+  node.mutable_tagged_addresses()->insert(config.tagged_addresses.begin(),
+                                          config.tagged_addresses.end());
   for (const auto& [key, value] : config.node_meta)
     (*node.mutable_meta())[key] = value;
   (*node.mutable_meta())["consul-network-segment"] = "";
@@ -122,7 +114,7 @@ messages::Node catalog_node(const agent_config& config, const std::string& id) {
 messages::Member lan_member(const agent_config& config, const std::string& id) {
   messages::Member member;
   member.set_name(config.node_name);
-  member.set_addr(config.addresses.advertise);
+  member.set_addr(config.advertise_addr);
   member.set_port(config.ports.serf_lan);
   member.set_status(1);
   auto& tags = *member.mutable_tags();
@@ -172,7 +164,7 @@ messages::Member lan_member(const agent_config& config, const std::string& id) {
 messages::Member wan_member(const agent_config& config, const std::string& id) {
   auto member = lan_member(config, id);
   member.set_name(fmt::format("{}.{}", config.node_name, config.datacenter));
-  member.set_addr(config.addresses.advertise_wan);
+  member.set_addr(config.advertise_addr_wan);
   member.set_port(config.ports.serf_wan);
   for (const char* lan_only :
        {"bootstrap", "expect", "snapshot", "wan_join_port", messages::troupe_version_tag})
@@ -201,7 +193,7 @@ messages::AgentSelf self_description(const agent_config& config, const std::stri
   return self;
 }
 
-actors::metrics_naming metrics_naming(const telemetry_options& options,
+actors::metrics_naming metrics_naming(const telemetry_block& options,
                                       const std::vector<std::string>& prefix_filter) {
   actors::metrics_naming naming{.prefix = options.metrics_prefix,
                                 .shows_others = options.filter_default};

@@ -29,7 +29,7 @@ messages::Member wan_member(const agent_config& config, const std::string& id);
 messages::AgentSelf self_description(const agent_config& config, const std::string& id);
 
 // How its metrics are named, and which of them are shown: a reload changes the filter alone.
-actors::metrics_naming metrics_naming(const telemetry_options& options,
+actors::metrics_naming metrics_naming(const telemetry_block& options,
                                       const std::vector<std::string>& prefix_filter);
 
 }  // namespace troupe::agent

@@ -96,7 +96,7 @@ messages::result<void> node::leave() {
     return messages::failure{messages::errc::unavailable,
                              "this server has left the gossip pool, but its removal from the Raft "
                              "configuration is not committed: check the other servers"};
-  if (const auto time = config().leave_drain_time; time.count() > 0) {
+  if (const auto time = config().performance.leave_drain_time; time.count() > 0) {
     actors::log::info("agent: Waiting to drain RPC traffic: drain_time={}",
                       messages::to_go_duration(time));
     poll_until(*parts_->host.system, time, [] { return false; });

@@ -294,7 +294,7 @@ struct agent_actors : node_base, agent_handles {
   // A reload changes these.
   shared_latest<actors::metrics_naming> naming = make_latest<actors::metrics_naming>();
   shared_latest<messages::AgentSelf> reloaded_self = make_latest<messages::AgentSelf>();
-  actors::shared_number connections_per_client_max = messages::limits::connections_per_client_max;
+  actors::shared_number connections_per_client_max = 0;
   dns_resolvers resolvers = {};
 
   messages::result<void> start_registry();

@@ -17,10 +17,10 @@ void server_actors::start_peering() {
       *host.system, home,
       {.self = {.id = data.id,
                 .datacenter = config.datacenter,
-                .wan_address = port > 0 ? messages::host_port(config.addresses.advertise_wan,
-                                                              std::to_string(port))
-                                        : std::string(),
-                .connect_enabled = config.connect_enabled,
+                .wan_address =
+                    port > 0 ? messages::host_port(config.advertise_addr_wan, std::to_string(port))
+                             : std::string(),
+                .connect_enabled = config.connect.enabled,
                 .is_secondary = !data.is_primary(),
                 .peering_enabled = peering_claim != nullptr},
        .state = state,

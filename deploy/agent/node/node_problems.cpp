@@ -43,8 +43,8 @@ void agent_actors::start_problem_monitor() {
                      .state = config.server ? &data.storage.machine->state() : nullptr,
                      .leads = config.server ? &view.leads : nullptr,
                      .datacenters = rpc.other_servers().expected_datacenters,
-                     .expected_voters = config.bootstrap_expect,
-                     .has_mesh = config.connect_enabled,
+                     .expected_voters = static_cast<std::uint32_t>(config.bootstrap_expect),
+                     .has_mesh = config.connect.enabled,
                      .has_peering = server.peering_claim != nullptr}));
   host.add_handler<actors::answerer::problem_monitor>(monitor);
   problem_monitor = caf::actor_cast<caf::actor>(monitor);

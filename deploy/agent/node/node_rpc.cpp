@@ -99,7 +99,7 @@ void rpc_actors::start_routers() {
   for (std::size_t i = 0; i < host.threads.size(); ++i) {
     actors::router::router_needs needs;
     needs.datacenter = config.datacenter;
-    needs.connect_enabled = config.connect_enabled;
+    needs.connect_enabled = config.connect.enabled;
     needs.others = other_servers();
     needs.random_seed = actors::random_seed();
     needs.new_id = random_uuid;
@@ -117,7 +117,7 @@ void rpc_actors::start_routers() {
       needs.prepare_registration = [this](messages::RegisterRequest& request) {
         const auto& state = data.storage.machine->state();
         const auto fenced = storage::enforce_tag_fence(state, request);
-        return fenced && config.checks.external
+        return fenced && config.external_checks.enabled
                    ? actors::external::prepare_registration(state, request)
                    : fenced;
       };
@@ -156,8 +156,8 @@ result<void> rpc_actors::start_links() {
       [own = data.gossip_address(), identity = members.gossip->identity()](
           const std::string& address) { return address == own || address == identity().alias; };
   if (config.server && config.drill.empty())
-    needs.listen = {config.addresses.bind, static_cast<std::uint16_t>(config.ports.server)};
-  needs.dial_from = config.addresses.bind;
+    needs.listen = {config.bind_addr, static_cast<std::uint16_t>(config.ports.server)};
+  needs.dial_from = config.bind_addr;
   needs.directory = view.servers;
   for (std::size_t i = 0; i < host.threads.size(); ++i)
     needs.routers.push_back({host.threads[i].get(), routers[i]});
@@ -166,9 +166,9 @@ result<void> rpc_actors::start_links() {
   needs.raft_peer = server.raft.peer;
   if (config.server)
     needs.limits = limits;
-  needs.options.request_timeout = config.limits.request_timeout;
-  needs.options.greeting_timeout = config.limits.handshake_timeout;
-  if (const auto most = config.limits.connections_per_node_max; most > 0)
+  needs.options.request_timeout = config.limits.rpc_client_timeout;
+  needs.options.greeting_timeout = config.limits.rpc_handshake_timeout;
+  if (const auto most = config.limits.rpc_max_conns_per_client; most > 0)
     needs.options.inbound_per_address_max = most;
   else
     needs.options.inbound_per_address_max = needs.options.inbound_max;
@@ -202,7 +202,7 @@ result<void> rpc_actors::start_links() {
 
 // As the LAN pool prints it.
 std::string node_data::gossip_address() const {
-  const auto ip = actors::gossip::ip_address::parse(config.addresses.advertise);
+  const auto ip = actors::gossip::ip_address::parse(config.advertise_addr);
   return ip ? messages::host_port(ip->text(), std::to_string(config.ports.serf_lan))
             : std::string();
 }

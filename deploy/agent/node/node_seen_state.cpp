@@ -24,7 +24,7 @@ void rpc_actors::track_seen_state(actors::link::link_options& options) {
   options.seen = &seen;
   options.server = config.server ? &view.leads : nullptr;
   options.nodes = view.nodes;
-  const auto elections = 20 * config.raft.timing.election_timeout;
+  const auto elections = 20 * config.election_timeout();
   seen.reset(config.datacenter, options.server,
              std::max(actors::history::default_election_wait,
                       std::chrono::ceil<std::chrono::milliseconds>(elections)));

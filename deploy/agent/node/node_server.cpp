@@ -35,7 +35,7 @@ using messages::result;
 namespace {
 
 std::string server_address(const agent_config& config) {
-  return messages::host_port(config.addresses.advertise, std::to_string(config.ports.server));
+  return messages::host_port(config.advertise_addr, std::to_string(config.ports.server));
 }
 
 actors::raft::raft_options raft_options_of(const agent_config& config, const std::string& id) {
@@ -49,18 +49,18 @@ actors::raft::raft_options raft_options_of(const agent_config& config, const std
     own.set_address(server_address(config));
     options.configuration.set_feature_level(messages::log_vocabulary);
   }
-  options.election_timeout_min = config.raft.timing.election_timeout;
-  options.election_timeout_max = 2 * config.raft.timing.election_timeout;
-  options.heartbeat_interval = config.raft.timing.heartbeat_timeout / 10;
+  options.election_timeout_min = config.election_timeout();
+  options.election_timeout_max = 2 * config.election_timeout();
+  options.heartbeat_interval = config.heartbeat_timeout() / 10;
   return options;
 }
 
-messages::AutopilotConfiguration first_autopilot(const autopilot_options& options) {
+messages::AutopilotConfiguration first_autopilot(const autopilot_block& options) {
   messages::AutopilotConfiguration first;
   first.set_cleanup_dead_servers(options.cleanup_dead_servers);
   first.set_last_contact_threshold(options.last_contact_threshold.count());
   first.set_max_trailing_logs(options.max_trailing_logs);
-  first.set_min_quorum(options.min_quorum);
+  first.set_min_quorum(static_cast<std::uint32_t>(options.min_quorum));
   first.set_server_stabilization_time(options.server_stabilization_time.count());
   first.set_redundancy_zone_tag(options.redundancy_zone_tag);
   first.set_disable_upgrade_migration(options.disable_upgrade_migration);
@@ -96,7 +96,7 @@ result<void> server_actors::start_raft() {
     needs.access_changed = [known = security.state_access] { known->changed(); };
   needs.send_to_server = actors::link::raft_sender(view.servers);
   needs.find_server = view.raft_peer_finder();
-  snapshots->store(std::make_shared<actors::raft::snapshot_rules>(config.raft.snapshots));
+  snapshots->store(std::make_shared<actors::raft::snapshot_rules>(config.raft_snapshots()));
   needs.rules = snapshots;
   raft_threads = std::make_unique<actors::raft::raft_threads>(*host.system);
   needs.threads = raft_threads.get();
@@ -158,7 +158,7 @@ void server_actors::start_autopilot() {
   needs.find_server = view.raft_peer_finder();
   needs.unix_now_ns = actors::unix_now_ns;
   needs.first = first_autopilot(config.autopilot);
-  needs.state_check_interval = config.raft.state_check_interval;
+  needs.state_check_interval = config.state_check_interval;
   needs.new_cluster_id = actors::random_seed() | 1U;
   host.add_handler<actors::answerer::autopilot>(
       host.own(actors::autopilot::spawn_autopilot(*host.system, std::move(needs))));
@@ -246,32 +246,32 @@ void server_actors::start_replicators(const actors::router_actor& router) {
         .raft_peer = raft.peer,
         .state_machine = raft.state_machine};
   };
-  for (const auto& block : config.replicate)
+  for (const auto& block : config.replications)
     host.own(replication::spawn_kv_replicator(*host.system, between(block.from, block.to),
                                               block.prefix));
   if (data.is_primary())
     return;
   const auto from_primary = between(config.primary_datacenter, config.datacenter);
   host.own(replication::spawn_entry_replicator(*host.system, from_primary));
-  if (config.connect_enabled)
+  if (config.connect.enabled)
     host.own(replication::spawn_authority_follower(*host.system, from_primary));
   if (config.acl.enabled)
     host.own(replication::spawn_acl_replicator(*host.system, from_primary,
-                                               {config.acl.token_replication, acl_replication}));
+                                               {config.token_replication, acl_replication}));
 }
 
 void server_actors::start_leader_duties(const actors::router_actor& router,
                                         const actors::agent_self_actor& self) {
   actors::leader_duties_settings settings_of_it;
   settings_of_it.self = catalog_node(config, data.id);
-  settings_of_it.connect_enabled = config.connect_enabled;
+  settings_of_it.connect_enabled = config.connect.enabled;
   settings_of_it.ca_cluster_id = config.connect_cluster_id;
   settings_of_it.ca_settings = config.connect_ca;
   settings_of_it.signs_nodes = config.enrollment.gives_certificates();
   settings_of_it.is_secondary = !data.is_primary();
   settings_of_it.access_control = config.acl.enabled;
   if (data.is_primary())
-    settings_of_it.initial_management = config.acl.initial_management;
+    settings_of_it.initial_management = config.acl.tokens.initial_management;
   if (data.is_primary())
     settings_of_it.bootstrap_entries = config.bootstrap_entries;
   settings_of_it.keeps_saved_health = !config.drill.empty();

@@ -15,11 +15,11 @@
 #include "actors/gossip_member/events/event_actor.hpp"
 #include "actors/gossip_member/pools/pool_operator_actor.hpp"
 #include "actors/runtime/errors.hpp"
+#include "actors/runtime/limits_mode.hpp"
 #include "actors/runtime/outside.hpp"
 #include "actors/runtime/own_request.hpp"
 #include "actors/telemetry/log.hpp"
 #include "deploy/agent/config/agent_changes.hpp"
-#include "deploy/agent/config/agent_config_mesh.hpp"
 #include "deploy/agent/enrollment/enrollment.hpp"
 #include "deploy/agent/node/configured_tokens.hpp"
 #include "deploy/agent/node/dns_settings.hpp"
@@ -62,17 +62,18 @@ result<void> agent_actors::start_registry() {
   actors::local_registry_settings settings_of_it;
   settings_of_it.node = catalog_node(config, data.id);
   settings_of_it.data_dir = config.data_dir;
-  settings_of_it.check_update_interval = config.checks.update_interval;
+  settings_of_it.check_update_interval = config.check_update_interval;
   settings_of_it.awaits_listeners = true;
   settings_of_it.random_seed = actors::random_seed();
-  settings_of_it.central_service_config = config.central_service_config;
-  settings_of_it.hosted_sidecars = config.hosted_sidecars;
-  settings_of_it.hosted_sidecars_from_api = config.hosted_sidecars_from_api;
+  settings_of_it.central_service_config = config.enable_central_service_config;
+  settings_of_it.hosted_sidecars = config.connect.hosted_sidecars;
+  settings_of_it.hosted_sidecars_from_api = config.connect.hosted_sidecars_from_api;
   settings_of_it.agent_listeners = listener_claims_of(config);
-  settings_of_it.sidecar_ports = sidecar_ports_of(config.source);
-  settings_of_it.expose_ports = {config.ports.expose_min, config.ports.expose_max};
+  settings_of_it.sidecar_ports =
+      actors::port_range{config.ports.sidecar_min_port, config.ports.sidecar_max_port};
+  settings_of_it.expose_ports = {config.ports.expose_min_port, config.ports.expose_max_port};
   actors::probe_settings probes;
-  if (config.checks.shows_certificate)
+  if (config.enable_agent_tls_for_checks)
     probes.agent_tls = security.tls.checks;
   probers = std::make_unique<prober_factory>(*host.system, host.threads, rpc.cache, config, probes);
   actors::local_registry_needs needs;
@@ -133,7 +134,7 @@ void agent_actors::start_leaves() {
 
 // What this node tells of itself.
 result<void> agent_actors::start_self() {
-  if (config.coordinates_enabled)
+  if (!config.disable_coordinates)
     host.own(actors::coordinates::spawn_coordinate_sender(
         *host.system,
         {.node = config.node_name,
@@ -165,12 +166,17 @@ result<void> agent_actors::register_configured() {
 // What a reload changes while the agent runs; any thread.
 void agent_actors::apply(const agent_config& wanted) const {
   const auto& given = wanted.limits;
-  server.snapshots->store(std::make_shared<actors::raft::snapshot_rules>(wanted.raft.snapshots));
+  server.snapshots->store(std::make_shared<actors::raft::snapshot_rules>(wanted.raft_snapshots()));
   naming->store(std::make_shared<actors::metrics_naming>(
       metrics_naming(config.telemetry, wanted.telemetry.prefix_filter)));
-  rpc.limits->set(given.mode, given.read_rate, given.write_rate);
-  rpc.calls->set(given.calls_rate, static_cast<double>(given.calls_burst));
-  connections_per_client_max.set(static_cast<int>(given.connections_per_client_max));
+  const auto& rates = given.request_limits;
+  using mode = actors::limits_mode;
+  rpc.limits->set(rates.mode == "enforcing"    ? mode::enforcing
+                  : rates.mode == "permissive" ? mode::permissive
+                                               : mode::disabled,
+                  rates.read_rate, rates.write_rate);
+  rpc.calls->set(given.rpc_rate, static_cast<double>(given.rpc_max_burst));
+  connections_per_client_max.set(static_cast<int>(given.http_max_conns_per_client));
   reload_tokens(*security.tokens, wanted);
   watches->replace(wanted.watches);
 }

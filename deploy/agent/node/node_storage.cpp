@@ -54,12 +54,11 @@ result<void> recover_if_moved(const storage::data_directory& directory,
   const auto own = std::ranges::find(servers, id, &messages::RaftServer::id);
   if (own == servers.end() || own->non_voter() ||
       std::ranges::count(servers, false, &messages::RaftServer::non_voter) != 1 ||
-      messages::cut_port(own->address()).host == config.addresses.advertise)
+      messages::cut_port(own->address()).host == config.advertise_addr)
     return {};
   actors::log::warn("raft: the only voter has moved from {}; this counts as a recovery",
                     own->address());
-  own->set_address(
-      messages::host_port(config.addresses.advertise, std::to_string(config.ports.server)));
+  own->set_address(messages::host_port(config.advertise_addr, std::to_string(config.ports.server)));
   return storage::recover_quorum(directory, server, std::move(configuration),
                                  actors::unix_now_ns() / 1'000'000);
 }
@@ -93,7 +92,7 @@ result<void> node_data::refuse_copy(const storage::server_storage& server,
   actors::link::link_options options;
   security.seal_links(options);
   actors::link::dial_plan plan;
-  plan.from_address = config.addresses.bind;
+  plan.from_address = config.bind_addr;
   plan.own.set_node_id(id);
   plan.own.set_gossip_address(gossip_address());
   plan.make_stream =
@@ -129,7 +128,7 @@ result<void> node_data::open_state(const node_security& security) {
       .set(static_cast<double>(storage::count_damaged_copies(*directory)));
   storage = {opened->log, opened->machine};
   cluster = opened->identity;
-  view.leads.set_disposable(config.dev || config.source.disposable_data());
+  view.leads.set_disposable(config.disposable_data);
   if (!temporary)
     storage::process_disk_reserve().open(directory->path());
   is_new_server = opened->is_new;

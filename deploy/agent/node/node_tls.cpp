@@ -28,7 +28,7 @@ void log_rejected_server(const net::peer_identity& server, const std::string& wh
 
 // All or none of it changes.
 messages::result<void> node_security::load_tls(const agent_config& from) const {
-  auto loaded = load_tls_contexts(config, from.tls, data.directory->path());
+  auto loaded = load_tls_contexts(config, from.resolved_tls, data.directory->path());
   if (!loaded)
     return loaded.error();
   const bool loses_context =
@@ -56,7 +56,7 @@ messages::result<void> node_security::load_tls(const agent_config& from) const {
 }
 
 void node_security::seal_links(actors::link::link_options& options) const {
-  const auto& given = config.tls;
+  const auto& given = config.resolved_tls;
   if (config.server && (given.has_certificate() || config.enrollment.wanted))
     options.accepted_stream = net::accept_tls_or_plain(
         tls.accepting, [refuses = given.refuses_plain_links] { return refuses; });

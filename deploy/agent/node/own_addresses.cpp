@@ -24,10 +24,10 @@ std::vector<actors::port_claim> listener_claims_of(const agent_config& config) {
   add(addresses.dns, config.ports.dns_tls);
   add(addresses.grpc, config.ports.grpc);
   add(addresses.grpc_tls, config.ports.grpc_tls);
-  add({addresses.serf_lan_bind}, config.ports.serf_lan);
+  add({config.serf_lan}, config.ports.serf_lan);
   if (config.server) {
-    add({addresses.serf_wan_bind}, config.ports.serf_wan);
-    add({addresses.bind}, config.ports.server);
+    add({config.serf_wan}, config.ports.serf_wan);
+    add({config.bind_addr}, config.ports.server);
   }
   return claims;
 }

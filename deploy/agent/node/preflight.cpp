@@ -13,7 +13,6 @@
 #include "actors/agent/registry/service_validation.hpp"
 #include "actors/runtime/outside.hpp"
 #include "actors/runtime/read_secret.hpp"
-#include "deploy/agent/config/agent_config_mesh.hpp"
 #include "deploy/agent/config/agent_files.hpp"
 #include "deploy/agent/config/agent_tls_contexts.hpp"
 #include "deploy/agent/enrollment/credential_files.hpp"
@@ -43,7 +42,8 @@ messages::failure refused_definition(std::string_view kind, const std::string& n
 // What the registry would refuse once the agent runs.
 result<void> preflight_definitions(agent_config& config) {
   const auto rules = check_rules_of(config);
-  const auto ports = sidecar_ports_of(config.source);
+  const auto ports =
+      actors::port_range{config.ports.sidecar_min_port, config.ports.sidecar_max_port};
   const actors::service_plan_context context{
       .node = config.node_name,
       .rules = rules,
@@ -51,7 +51,7 @@ result<void> preflight_definitions(agent_config& config) {
       .sidecar_port =
           [&](const std::string&) { return std::min(ports.min, ports.max) > 0 ? ports.min : 0; },
       .sidecar_ports = ports,
-      .hosted_sidecars = config.hosted_sidecars};
+      .hosted_sidecars = config.connect.hosted_sidecars};
   const auto warn = [&config](const auto& planned) {
     config.warnings.insert(config.warnings.end(), planned.warnings.begin(), planned.warnings.end());
   };
@@ -94,7 +94,7 @@ result<void> preflight_paths(agent_config& config) {
   if (fs::is_directory(config.pid_file, ignored))
     return messages::failure{messages::errc::bad_request,
                              "Could not write pid file " + config.pid_file + ": it is a directory"};
-  const std::vector<std::pair<const char*, std::string>> files{{"log_file", config.log.file.path},
+  const std::vector<std::pair<const char*, std::string>> files{{"log_file", config.log_file},
                                                                {"pid_file", config.pid_file}};
   for (const auto& [key, file] : files) {
     const auto directory = fs::path(file).parent_path();

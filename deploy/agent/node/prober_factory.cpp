@@ -17,11 +17,9 @@ actors::check_origin origin_of(actors::definition_origin origin) {
 }
 
 actors::check_policy policy_of(const agent_config& config) {
-  const auto& checks = config.checks;
-  return {.output_bytes_max = checks.output_bytes_max,
-          .scripts_from_api = checks.enable_script_checks,
-          .scripts_from_configuration =
-              checks.enable_script_checks || checks.enable_local_script_checks};
+  return {.output_bytes_max = static_cast<std::size_t>(config.check_output_max_size),
+          .scripts_from_api = config.enable_script_checks,
+          .scripts_from_configuration = config.enable_local_script_checks};
 }
 
 }  // namespace

@@ -100,7 +100,7 @@ class node_keeper {
 
   // Before the registry changes anything.
   m::result<void> try_out(const agent_config& wanted) const {
-    const auto tls = load_tls_contexts(needs_.config, wanted.tls, needs_.config.data_dir);
+    const auto tls = load_tls_contexts(needs_.config, wanted.resolved_tls, needs_.config.data_dir);
     if (!tls)
       return tls.error();
     if (tls->missing)
@@ -150,7 +150,7 @@ class node_keeper {
                         fmt::join(late, ", "));
     latest_ = std::make_unique<agent_config>(wanted);
     needs_.apply(wanted);
-    set_log_level(wanted.log.level);
+    set_log_level(wanted.log_level);
     actors::log::info("agent: Configuration reloaded: services={} checks={}",
                       wanted.services.size(), wanted.check_definitions.size());
     tell_reloaded();
@@ -174,7 +174,7 @@ messages::ConfiguredDefinitions definitions_of(const agent_config& config) {
   for (const auto& check : config.check_definitions)
     *all.add_checks() = check;
   *all.mutable_node_meta() = catalog_node(config, {}).meta();
-  all.set_discard_check_output(config.checks.discard_output);
+  all.set_discard_check_output(config.discard_check_output);
   return all;
 }
 

@@ -140,6 +140,7 @@ TEST(check_core, expires_a_ttl_exactly_and_once) {
 TEST(check_core, cuts_a_reported_output_and_says_so) {
   std::mt19937_64 random(1);
   check_options options;
+  options.output_bytes_max = 4096;
   options.ttl = 3s;
   check_core core(options, random, start);
   core.on_report({check_status::passing, std::string(5000, 'x')}, start);

@@ -22,7 +22,8 @@ std::string refusal(const std::string& text) {
   return outcome ? "" : outcome.error().detail;
 }
 
-check_plan planned(const std::string& text, check_policy policy = {.scripts_from_api = true}) {
+check_plan planned(const std::string& text,
+                   check_policy policy = {.output_bytes_max = 4096, .scripts_from_api = true}) {
   auto plan = plan_check(definition(text), policy, check_origin::api);
   EXPECT_TRUE(plan) << text;
   return plan ? *plan : check_plan{};

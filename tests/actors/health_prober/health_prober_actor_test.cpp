@@ -40,7 +40,8 @@ class health_prober_test : public testing::Test {
   }
 
   void start(messages::CheckDefinition definition) {
-    auto plan = plan_check(definition, {.scripts_from_api = true}, check_origin::api);
+    auto plan = plan_check(definition, {.output_bytes_max = 4096, .scripts_from_api = true},
+                           check_origin::api);
     ASSERT_TRUE(plan);
     health_prober_needs needs;
     needs.registry = caf::actor_cast<local_registry_actor>(caf::actor{registry_});

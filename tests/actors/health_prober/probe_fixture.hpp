@@ -17,7 +17,8 @@ class probe_fixture : public testing::Test {
  protected:
   static check_plan plan(messages::CheckDefinition definition) {
     definition.set_interval(std::chrono::nanoseconds{std::chrono::seconds{10}}.count());
-    auto made = plan_check(definition, {.scripts_from_api = true}, check_origin::api);
+    auto made = plan_check(definition, {.output_bytes_max = 4096, .scripts_from_api = true},
+                           check_origin::api);
     EXPECT_TRUE(made);
     return *made;
   }

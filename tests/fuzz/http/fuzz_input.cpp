@@ -43,7 +43,7 @@ struct parsed_request {
 std::optional<parsed_request> read_request(std::string_view input, std::size_t piece_size) {
   constexpr std::size_t body_bytes_max = 256;
   parsed_request request;
-  gateway::request_parser parser(request.http, messages::limits::request_header_bytes_max);
+  gateway::request_parser parser(request.http, messages::limits::no_limit);
   parser.body_bytes_max(body_bytes_max);
   for (auto arrived = piece_size; !parser.is_done();) {
     const auto unread = input.substr(0, arrived).substr(request.bytes);

@@ -189,6 +189,8 @@ void agent::start_links(network& net) {
   needs.raft_peer = raft_.peer;
   needs.random_seed = actors::random_seed();
   needs.options.seen = &seen;
+  needs.options.request_timeout = std::chrono::minutes{1};
+  needs.options.greeting_timeout = std::chrono::seconds{10};
   needs.options.server = is_server() ? &leads : nullptr;
   needs.connect = [&net, at = at_](auto& system, auto& home, actors::link::peer_link_needs link) {
     link.dial = [&net, at](auto& /*io*/, const auto& plan, auto done) {

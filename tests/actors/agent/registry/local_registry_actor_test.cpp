@@ -23,6 +23,8 @@ class local_registry_test : public testing::Test {
  protected:
   void start(const std::string& data_dir = {}, const m::ConfiguredDefinitions& configured = {}) {
     local_registry_settings settings;
+    settings.check_update_interval = std::chrono::minutes{5};
+    settings.sidecar_ports = {21000, 21255};
     settings.node.set_node("n1");
     settings.node.set_id("id-1");
     settings.node.set_datacenter("dc1");

@@ -33,6 +33,8 @@ class local_registry_proxies_test : public testing::Test {
 
   void start(const char* configured_service) {
     local_registry_settings settings;
+    settings.check_update_interval = std::chrono::minutes{5};
+    settings.sidecar_ports = {21000, 21255};
     settings.node.set_node("n1");
     settings.own_thread = false;
     settings.central_service_config = true;

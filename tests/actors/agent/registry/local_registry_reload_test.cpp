@@ -20,6 +20,8 @@ class local_registry_reload : public testing::Test {
  protected:
   local_registry_reload() {
     local_registry_settings settings;
+    settings.check_update_interval = std::chrono::minutes{5};
+    settings.sidecar_ports = {21000, 21255};
     settings.node.set_node("n1");
     settings.node.set_datacenter("dc1");
     settings.own_thread = false;

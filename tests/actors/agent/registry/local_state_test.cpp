@@ -50,7 +50,9 @@ class local_state_test : public testing::Test {
 
   check_rules rules = tests::health_rules();
   std::mt19937_64 random{7};
-  local_state state{{.datacenter = "dc1", .check_update_interval = 5min}, random};
+  local_state state{
+      {.datacenter = "dc1", .check_update_interval = 5min, .sidecar_ports = {21000, 21255}},
+      random};
   time_point t0{};
 };
 

@@ -42,6 +42,13 @@ cache_request request_for(const std::string& key, std::uint64_t min_index = 0, d
   return request;
 }
 
+request_cache_options usual_options() {
+  request_cache_options usual;
+  usual.default_query_time = 5min;
+  usual.max_query_time = 10min;
+  return usual;
+}
+
 class request_cache : public testing::Test {
  protected:
   void with(request_cache_options options) { core_.emplace(options, std::minstd_rand(7)); }
@@ -106,8 +113,7 @@ class request_cache : public testing::Test {
   }
 
   time_point now_ = time_point(1h);
-  std::optional<request_cache_core> core_{std::in_place, request_cache_options(),
-                                          std::minstd_rand(7)};
+  std::optional<request_cache_core> core_{std::in_place, usual_options(), std::minstd_rand(7)};
   waiter_id last_waiter_;
   std::map<waiter_id, std::string> outcomes_;
   std::deque<fetch_order> fetches_;
@@ -337,7 +343,7 @@ TEST_F(request_cache, drops_an_entry_unused_for_three_days_and_its_query) {
 }
 
 TEST_F(request_cache, makes_room_by_the_entry_least_recently_used) {
-  request_cache_options options;
+  auto options = usual_options();
   options.entries_max = 2;
   with(options);
   filled("a", "a", 5);
@@ -353,7 +359,7 @@ TEST_F(request_cache, makes_room_by_the_entry_least_recently_used) {
 }
 
 TEST_F(request_cache, has_no_room_if_somebody_waits_for_every_entry) {
-  request_cache_options options;
+  auto options = usual_options();
   options.entries_max = 1;
   with(options);
   filled("a", "a", 5);
@@ -363,7 +369,7 @@ TEST_F(request_cache, has_no_room_if_somebody_waits_for_every_entry) {
 }
 
 TEST_F(request_cache, keeps_within_its_bytes) {
-  request_cache_options options;
+  auto options = usual_options();
   options.bytes_max = 1000;
   with(options);
   filled("a", "a", 5, 600);
@@ -378,7 +384,7 @@ TEST_F(request_cache, keeps_within_its_bytes) {
 }
 
 TEST_F(request_cache, bounds_who_waits) {
-  request_cache_options options;
+  auto options = usual_options();
   options.waiters_max = 2;
   with(options);
   EXPECT_EQ(ask(request_for("a")), "waits");
@@ -434,10 +440,17 @@ TEST_F(request_cache, gives_an_old_answer_after_an_error_only_to_who_allows_it) 
 
 // A server that fails, is slow or silent, and clients that come, wait and hang up. Who waits always
 // has an end, no answer is one that the server never gave, and bounds hold.
+request_cache_options usual_options() {
+  request_cache_options usual;
+  usual.default_query_time = 5min;
+  usual.max_query_time = 10min;
+  return usual;
+}
+
 class any_history : public testing::TestWithParam<unsigned> {
  protected:
   static request_cache_options small() {
-    request_cache_options options;
+    auto options = usual_options();
     options.entries_max = 4;
     options.bytes_max = 500;
     options.waiters_max = 20;

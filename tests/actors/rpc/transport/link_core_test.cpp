@@ -193,7 +193,8 @@ TEST(scaled_for_pool, leaves_small_pools_alone_and_never_outlasts_a_servers_time
   EXPECT_EQ(small.dial_timeout, base.dial_timeout);
   const auto huge = scaled_for_pool(base, 1'000'000);
   EXPECT_LT(2 * huge.quiet_ping_interval, messages::limits::link_inbound_silence_max);
-  EXPECT_LT(2 * huge.ping_interval, messages::limits::link_handshake_timeout);
+  EXPECT_LT(2 * huge.ping_interval, std::chrono::seconds{10})
+      << "the default rpc_handshake_timeout";
 }
 
 TEST(handshake_queue, a_flooding_address_waits_behind_the_others_and_is_dropped_first) {

@@ -61,20 +61,20 @@ TEST_F(agent_config_test, takes_todays_command_line) {
   ASSERT_TRUE(parsed.has_value()) << parsed.error().detail;
   EXPECT_TRUE(parsed->server);
   EXPECT_TRUE(parsed->bootstrap);
-  EXPECT_EQ(parsed->bootstrap_expect, 0U);
+  EXPECT_EQ(parsed->bootstrap_expect, 0);
   EXPECT_EQ(parsed->node_name, "jatel");
-  EXPECT_EQ(parsed->addresses.bind, "127.0.0.1");
-  EXPECT_EQ(parsed->addresses.advertise, "127.0.0.1");
+  EXPECT_EQ(parsed->bind_addr, "127.0.0.1");
+  EXPECT_EQ(parsed->advertise_addr, "127.0.0.1");
   EXPECT_THAT(parsed->addresses.http, ElementsAre("0.0.0.0"));
-  EXPECT_TRUE(parsed->ui.enabled);
-  EXPECT_EQ(parsed->ui.directory, "/u");
+  EXPECT_TRUE(parsed->ui_config.enabled);
+  EXPECT_EQ(parsed->ui_config.dir, "/u");
   EXPECT_TRUE(parsed->rejoin_after_leave);
   EXPECT_FALSE(parsed->leave_on_terminate);
   EXPECT_TRUE(parsed->skip_leave_on_interrupt);
   EXPECT_EQ(parsed->ports.grpc_tls, 8503);  // for peers
   ASSERT_EQ(parsed->services.size(), 1U);
   EXPECT_EQ(parsed->services[0].name(), "web");
-  EXPECT_EQ(parsed->raft.timing.election_timeout, 500ms);
+  EXPECT_EQ(parsed->election_timeout(), 500ms);
 }
 
 // What Consul's own test harness sends.
@@ -97,9 +97,9 @@ TEST_F(agent_config_test, takes_what_the_go_client_tests_send) {
   EXPECT_EQ(parsed->ports.http, 2);
   EXPECT_EQ(parsed->ports.serf_lan, 4);
   EXPECT_EQ(parsed->connect_cluster_id, "11111111-2222-3333-4444-555555555555");
-  EXPECT_EQ(parsed->raft.timing.election_timeout, 100ms);
+  EXPECT_EQ(parsed->election_timeout(), 100ms);
   EXPECT_EQ(parsed->autopilot.server_stabilization_time, 1ms);
-  EXPECT_EQ(parsed->log.level, "debug");
+  EXPECT_EQ(parsed->log_level, "debug");
   EXPECT_THAT(parsed->config_paths, ElementsAre(config, empty));
   EXPECT_EQ(parsed->ports.grpc_tls, 8);  // for peers
 }
@@ -123,9 +123,9 @@ TEST_F(agent_config_test, lets_the_later_file_win_and_the_flags_over_all) {
   const auto config =
       good({"-config-dir", directory_ + "/c", "-config-file", last, "-retry-join=c", "-node-meta",
             "z:c", "-hcl", "ports { http = 2 dns = 3 }", "-http-port=4"});
-  EXPECT_EQ(config.log.level, "warn");
+  EXPECT_EQ(config.log_level, "warn");
   EXPECT_EQ(config.datacenter, "dc7");
-  EXPECT_THAT(config.retry_join.addresses, ElementsAre("a", "b", "c"));
+  EXPECT_THAT(config.retry_join, ElementsAre("a", "b", "c"));
   EXPECT_EQ(config.node_meta.at("x"), "b");
   EXPECT_EQ(config.node_meta.at("y"), "b");
   EXPECT_EQ(config.node_meta.at("z"), "c");
@@ -140,16 +140,16 @@ TEST_F(agent_config_test, has_a_developers_defaults_with_dev) {
   ASSERT_TRUE(parsed.has_value()) << parsed.error().detail;
   EXPECT_TRUE(parsed->server);
   EXPECT_TRUE(parsed->bootstrap);
-  EXPECT_TRUE(parsed->ui.enabled);
+  EXPECT_TRUE(parsed->ui_config.enabled);
   EXPECT_TRUE(parsed->enable_debug);
   EXPECT_EQ(parsed->ports.grpc, 8502);
-  EXPECT_EQ(parsed->addresses.bind, "127.0.0.1");
-  EXPECT_EQ(parsed->raft.timing.heartbeat_timeout, 35ms);
-  EXPECT_EQ(parsed->raft.timing.election_timeout, 52ms);
+  EXPECT_EQ(parsed->bind_addr, "127.0.0.1");
+  EXPECT_EQ(parsed->heartbeat_timeout(), 35ms);
+  EXPECT_EQ(parsed->election_timeout(), 52ms);
   EXPECT_TRUE(parsed->warnings.empty());
   const auto other = parse_agent_command_line({"-dev", "-log-level=info"});
   ASSERT_TRUE(other.has_value());
-  EXPECT_EQ(other->log.level, "info");
+  EXPECT_EQ(other->log_level, "info");
 }
 
 TEST_F(agent_config_test, never_ignores_what_protects) {
@@ -159,36 +159,37 @@ TEST_F(agent_config_test, never_ignores_what_protects) {
             "acl.down_policy: \"x\" is not one of allow, deny, extend-cache, async-cache");
   EXPECT_EQ(error({"-encrypt", "x"}),
             "encrypt has invalid key: illegal base64 data at input byte 0");
-  EXPECT_FALSE(
-      good({"-allow-write-http-from=10.0.0.0/8"}).http.allow_write_from.allows("11.0.0.1"));
+  EXPECT_FALSE(good({"-allow-write-http-from=10.0.0.0/8"})
+                   .http_config.allow_write_http_from.allows("11.0.0.1"));
   EXPECT_EQ(error({"-hcl", "acl { enabled = false }\nverify_incoming = false"}), "no error");
 }
 
 TEST_F(agent_config_test, reads_acl_settings_in_both_spellings_without_acl_enabled) {
-  const auto acl = [](const std::string& hcl) { return good({"-hcl", hcl}).acl; };
-  EXPECT_EQ(good({}).acl.token_ttl, 30s);
-  EXPECT_FALSE(good({}).acl.token_replication.has_value());
+  const auto acl = [](const std::string& hcl) { return good({"-hcl", hcl}); };
+  EXPECT_EQ(good({}).token_ttl(), 30s);
+  EXPECT_FALSE(good({}).token_replication.has_value());
   EXPECT_FALSE(good({}).acl.allow_tokenless_agents);
-  EXPECT_TRUE(acl("acl { allow_tokenless_agents = true }").allow_tokenless_agents);
-  EXPECT_EQ(acl(R"(acl { tokens { config_file_service_registration = "s" } })").config_file_token,
+  EXPECT_TRUE(acl("acl { allow_tokenless_agents = true }").acl.allow_tokenless_agents);
+  EXPECT_EQ(acl(R"(acl { tokens { config_file_service_registration = "s" } })")
+                .acl.tokens.config_file_service_registration,
             "s");
-  EXPECT_EQ(acl(R"(acl_ttl = "5s")").token_ttl, 5s);
-  EXPECT_EQ(acl(R"(acl_ttl = "5s" acl { token_ttl = "1m" })").token_ttl, 1min);
-  EXPECT_EQ(acl(R"(acl { policy_ttl = "2s" role_ttl = "1h" })").token_ttl, 2s);
-  EXPECT_EQ(acl(R"(acl { role_ttl = "3s" })").token_ttl, 3s);
+  EXPECT_EQ(acl(R"(acl_ttl = "5s")").token_ttl(), 5s);
+  EXPECT_EQ(acl(R"(acl_ttl = "5s" acl { token_ttl = "1m" })").token_ttl(), 1min);
+  EXPECT_EQ(acl(R"(acl { policy_ttl = "2s" role_ttl = "1h" })").token_ttl(), 2s);
+  EXPECT_EQ(acl(R"(acl { role_ttl = "3s" })").token_ttl(), 3s);
   EXPECT_EQ(acl("enable_acl_replication = true").token_replication, true);
   EXPECT_EQ(acl(R"(acl_replication_token = "s")").token_replication, true);
   EXPECT_EQ(acl("enable_acl_replication = true acl { enable_token_replication = false }")
                 .token_replication,
             false);
-  EXPECT_EQ(acl(R"(acl { token_ttl = "-1s" })").token_ttl, 0s);
+  EXPECT_EQ(acl(R"(acl { token_ttl = "-1s" })").token_ttl(), 0s);
 }
 
 TEST_F(agent_config_test, allows_only_addresses_in_the_given_cidrs) {
   const auto allowed =
       good({"-hcl",
             R"(serf_lan_allowed_cidrs = [" 10.1.2.3/23 ", "fe80::/10", "::ffff:192.0.2.0/120"])"})
-          .gossip_lan.allowed_cidrs;
+          .serf_lan_allowed_cidrs;
   EXPECT_THAT(allowed.cidrs(), ElementsAre("10.1.2.0/23", "fe80::/10", "192.0.2.0/24"));
   for (const auto* inside :
        {"10.1.2.0", "10.1.3.255", "::ffff:10.1.2.9", "fe80::1%lo", "192.0.2.7"})
@@ -239,8 +240,8 @@ TEST_F(agent_config_test, refuses_bootstrap_entries_that_it_cannot_enforce) {
 }
 
 TEST_F(agent_config_test, uses_the_request_cache_unless_told_not_to) {
-  EXPECT_TRUE(good({}).http.use_cache);
-  EXPECT_FALSE(good({"-hcl", "http_config { use_cache = false }"}).http.use_cache);
+  EXPECT_TRUE(good({}).http_config.use_cache);
+  EXPECT_FALSE(good({"-hcl", "http_config { use_cache = false }"}).http_config.use_cache);
 }
 
 TEST_F(agent_config_test, says_what_must_be_changed) {
@@ -278,7 +279,7 @@ TEST_F(agent_config_test, says_what_must_be_changed) {
   EXPECT_EQ(error({"-node-meta", "consul-x:y"}),
             "node_meta invalid: Couldn't load metadata pair ('consul-x', 'y'): Key prefix "
             "'consul-' is reserved for internal use");
-  EXPECT_EQ(error({"-http-port=70000"}), "ports.http: 70000 is not a valid port");
+  EXPECT_EQ(error({"-http-port=70000"}), "ports.http cannot be 70000. Must be at most 65535");
 }
 
 // Their effect takes hours, or is one of chance: the actors' own tests see it.
@@ -291,19 +292,19 @@ TEST_F(agent_config_test, passes_on_what_no_test_of_an_agent_waits_for) {
   EXPECT_EQ(config.reconnect_timeout, 9h);
   EXPECT_EQ(config.reconnect_timeout_wan, 10h);
   EXPECT_EQ(config.gossip_lan.gossip_nodes, 5);
-  EXPECT_EQ(config.gossip_lan.retransmit_multiplier, 6);
+  EXPECT_EQ(config.gossip_lan.retransmit_mult, 6);
   EXPECT_EQ(config.gossip_wan.gossip_nodes, 7);
-  EXPECT_EQ(config.gossip_wan.retransmit_multiplier, 8);
-  EXPECT_EQ(config.limits.request_timeout, 11s);
+  EXPECT_EQ(config.gossip_wan.retransmit_mult, 8);
+  EXPECT_EQ(config.limits.rpc_client_timeout, 11s);
   EXPECT_THAT(config.warnings, ::testing::IsEmpty());
 }
 
 TEST_F(agent_config_test, skips_a_file_of_unknown_format) {
   const auto path = file("config", "{\"log_level\": \"warn\"}");
   const auto config = good({"-config-file", path});
-  EXPECT_EQ(config.log.level, "info");
+  EXPECT_EQ(config.log_level, "info");
   EXPECT_THAT(config.warnings, Contains(HasSubstr("skipping file " + path)));
-  EXPECT_EQ(good({"-config-file", path, "-config-format=json"}).log.level, "warn");
+  EXPECT_EQ(good({"-config-file", path, "-config-format=json"}).log_level, "warn");
   EXPECT_EQ(error({"-config-format=xml"}), "-config-format must be either 'hcl' or 'json'");
 }
 
@@ -388,11 +389,12 @@ TEST_F(agent_config_test, takes_templates_wherever_an_address_stands) {
                             "-serf-lan-bind", lo, "-serf-wan-bind", lo, "-retry-join", lo + ":1",
                             "-retry-join-wan", lo, "-recursor", lo});
   const auto& all = config.addresses;
-  for (const auto& one : {all.bind, all.advertise, all.advertise_wan, all.serf_lan_bind,
-                          all.serf_wan_bind, all.client.at(0), all.http.at(0), all.dns.at(0),
-                          config.retry_join_wan.addresses.at(0), config.recursors.at(0)})
+  for (const auto& one :
+       {config.bind_addr, config.advertise_addr, config.advertise_addr_wan, config.serf_lan,
+        config.serf_wan, config.client_addr.at(0), all.http.at(0), all.dns.at(0),
+        config.retry_join_wan.at(0), config.recursors.at(0)})
     EXPECT_EQ(one, "127.0.0.1");
-  EXPECT_THAT(config.retry_join.addresses, ElementsAre("127.0.0.1:1"));
+  EXPECT_THAT(config.retry_join, ElementsAre("127.0.0.1:1"));
   EXPECT_THAT(error({"-bind={{ GetInterfaceIP \"nothing\" }}"}), HasSubstr("matches no address"));
 }
 

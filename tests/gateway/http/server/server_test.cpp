@@ -149,7 +149,13 @@ class server : public ::testing::Test {
   }
 
   seen seen_;
-  gateway_options options_;
+  gateway_options options_ = [] {
+    gateway_options usual;
+    usual.kv_value_bytes_max = usual.txn_bytes_max = 512 * 1024;
+    usual.default_query_time = std::chrono::minutes{5};
+    usual.max_query_time = std::chrono::minutes{10};
+    return usual;
+  }();
   caf::actor_system_config config_;
   caf::actor_system system_{config_};
   std::vector<std::unique_ptr<actors::io_thread>> threads_;
