@@ -42,29 +42,6 @@ std::string unknown_word(const std::vector<command>& commands, const std::string
 
 }  // namespace
 
-std::optional<int> read_flags(const command& self, messages::go_flags& flags,
-                              const std::vector<std::string>& args, const terminal& with) {
-  if (with.see_flags) {
-    with.see_flags(flags);
-    return 0;
-  }
-  const auto read = flags.parse(args);
-  if (read)
-    return std::nullopt;
-  if (!flags.help_requested())
-    return wrong_words(self, flags, read.error().detail, with);
-  with.out(help_of(self, flags, with.program));
-  return 0;
-}
-
-int wrong_words(const command& self, const messages::go_flags& flags, std::string_view why,
-                const terminal& with) {
-  with.err(help_of(self, flags, with.program));
-  if (!why.empty())
-    with.err(fmt::format("{}\n", why));
-  return 1;
-}
-
 int run(const std::vector<std::string>& args, std::vector<command> own, const terminal& with) {
   if (!args.empty() && (is_flag(args[0], "v") || is_flag(args[0], "version")))
     return run({"version"}, std::move(own), with);
@@ -82,7 +59,7 @@ int run(const std::vector<std::string>& args, std::vector<command> own, const te
   const std::vector<std::string> behind(args.begin() + static_cast<std::ptrdiff_t>(found.words),
                                         args.end());
   if (found.what != nullptr)
-    return found.what->run(*found.what, behind, with);
+    return found.what->run(behind, with);
   if (const auto* missing = find_missing_command(args)) {
     with.err(fmt::format("Error: Consul's \"{}\" command is not implemented.\n{}", missing->name,
                          messages::wrapped_help(named(missing->advice, with.program), "")));

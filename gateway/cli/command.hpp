@@ -3,7 +3,6 @@
 #pragma once
 
 #include <functional>
-#include <optional>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -23,6 +22,8 @@ struct terminal {
   std::function<void(const messages::go_flags&)> see_flags = nullptr;
 };
 
+class command_context;
+
 // In `about` and `examples`, $0 is the name that the program was called by.
 struct command {
   std::string_view name;       // "kv get"
@@ -30,10 +31,10 @@ struct command {
   std::string_view arguments;  // what may stand behind the name: "[options] [KEY_OR_PREFIX]"
   std::string_view about;      // what it does; help wraps it, and "\n\n" starts a paragraph
   std::string_view examples;   // one a line, as typed
-  // Gets what stands behind the name. Returns the exit code.
-  std::function<int(const command& self, const std::vector<std::string>& args,
-                    const terminal& with)>
-      run;
+  std::function<int(command_context&)> body;
+
+  // `args` follow the name. Returns the exit code.
+  int run(std::vector<std::string> args, const terminal& with) const;
 };
 
 // All commands that talk to an agent; `agent` and `validate` come with the agent itself.
@@ -67,16 +68,5 @@ std::vector<command> tls_commands();
 std::vector<command> lock_commands();
 std::vector<command> watch_commands();
 std::vector<command> session_commands();
-
-// Reads the flags. If the command is done by that (help was asked for, a flag was wrong, the flags
-// were all that was wanted) says what there is to say and returns the exit code. Whatever a command
-// does comes after it.
-std::optional<int> read_flags(const command& self, messages::go_flags& flags,
-                              const std::vector<std::string>& args, const terminal& with);
-
-// The help, and last why the words behind the flags are wrong, if there is more to say than that;
-// the exit code.
-int wrong_words(const command& self, const messages::go_flags& flags, std::string_view why,
-                const terminal& with);
 
 }  // namespace troupe::gateway::cli

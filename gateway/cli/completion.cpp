@@ -38,7 +38,7 @@ std::vector<std::string> flags_of(const command& what, const terminal& with) {
     for (const auto& each : flags.describe())
       names.push_back("-" + std::string(each.name));
   };
-  what.run(what, {}, looking);
+  what.run({}, looking);
   std::sort(names.begin(), names.end());
   return names;
 }

@@ -2,6 +2,7 @@
 #include <fmt/format.h>
 
 #include "gateway/cli/cli.hpp"
+#include "gateway/cli/command_context.hpp"
 #include "gateway/cli/command_table.hpp"
 #include "gateway/cli/help_json.hpp"
 #include "gateway/cli/manual.hpp"
@@ -10,26 +11,22 @@ namespace troupe::gateway::cli {
 
 namespace {
 
-int help(const std::vector<command>& own, const command& self, const std::vector<std::string>& args,
-         const terminal& with) {
+int help(const std::vector<command>& own, command_context& ctx) {
   std::string format = "text";
-  messages::go_flags flags;
-  flags.add("format", &format,
-            "Output format: text, man or json. man and json describe all commands.");
-  if (const auto done = read_flags(self, flags, args, with))
+  ctx.flags.add("format", &format,
+                "Output format: text, man or json. man and json describe all commands.");
+  if (const auto done = ctx.parse_without_client())
     return *done;
   if (format == "man" || format == "json") {
     const auto commands = all_commands(own);
-    with.out(format == "man" ? manual(commands, with) : help_as_json(commands, with));
+    ctx.out(format == "man" ? manual(commands, ctx) : help_as_json(commands, ctx));
     return 0;
   }
-  if (format != "text") {
-    with.err(fmt::format("Invalid format value: {}\n", format));
-    return 1;
-  }
-  auto words = flags.rest();
+  if (format != "text")
+    return ctx.fail(fmt::format("Invalid format value: {}", format));
+  auto words = ctx.flags.rest();
   words.emplace_back("-help");
-  return run(words, own, with);
+  return run(words, own, ctx);
 }
 
 }  // namespace
@@ -41,9 +38,7 @@ command help_command(const std::vector<command>& own) {
           "Shows a command's description, examples, options and environment variables. Without "
           "COMMAND, lists the commands.",
           "$0 help\n$0 help kv get\n$0 help -format=man | man -l -",
-          [own](const command& self, const std::vector<std::string>& args, const terminal& with) {
-            return help(own, self, args, with);
-          }};
+          [own](command_context& ctx) { return help(own, ctx); }};
 }
 
 }  // namespace troupe::gateway::cli

@@ -47,7 +47,7 @@ std::string help_as_json(const std::vector<command>& commands, const terminal& w
     out.key("Arguments").text(each.arguments);
     out.key("Description").text(named(each.about, with.program));
     out.key("Examples").text(named(each.examples, with.program));
-    each.run(each, {}, describing);
+    each.run({}, describing);
     out.end_object();
   }
   out.end_array();

@@ -112,7 +112,7 @@ std::string manual(const std::vector<command>& commands, const terminal& with) {
           shared_variables[variable.name] = variable.help;
       }
     };
-    each.run(each, {}, looking);
+    each.run({}, looking);
   }
   for (const auto& [heading, entries] : shared) {
     std::string title = heading;

@@ -1,7 +1,5 @@
 #include "gateway/cli/output_format.hpp"
 
-#include <fmt/format.h>
-
 #include "messages/json/json_writer.hpp"
 
 namespace troupe::gateway::cli {
@@ -49,21 +47,6 @@ void write(const json::value& value, messages::json_writer& out) {
 }
 
 }  // namespace
-
-void output_format::add_flag(messages::go_flags& flags, const std::string& help) {
-  flags.add("format", &format_, help);
-}
-
-std::optional<int> output_format::read_flags(const command& self, messages::go_flags& flags,
-                                             const std::vector<std::string>& args,
-                                             const terminal& with) const {
-  if (const auto done = cli::read_flags(self, flags, args, with))
-    return done;
-  if (is_json() || format_ == "pretty")
-    return std::nullopt;
-  with.err(fmt::format("Unknown format: {}\n", format_));
-  return 1;
-}
 
 void show_json(const json::value& what, const terminal& with) {
   std::string text;

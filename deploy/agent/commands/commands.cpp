@@ -21,6 +21,7 @@
 #include "deploy/agent/node/preflight.hpp"
 #include "deploy/agent/node/service_manager.hpp"
 #include "deploy/agent/node/signals.hpp"
+#include "gateway/cli/command_context.hpp"
 #include "gateway/cli/help.hpp"
 #include "messages/error_reason.hpp"
 #include "messages/version.hpp"
@@ -30,6 +31,7 @@ namespace troupe::agent {
 namespace {
 
 using gateway::cli::command;
+using gateway::cli::command_context;
 using gateway::cli::terminal;
 
 int refuse(const terminal& with, const std::string& why) {
@@ -178,28 +180,28 @@ messages::result<std::unique_ptr<development_directory>> prepare_drill(agent_con
   return folder;
 }
 
-int run_agent(const command& self, const std::vector<std::string>& args, const terminal& with) {
-  if (with.see_flags) {
-    see_agent_flags(with.see_flags);
+int run_agent(command_context& ctx) {
+  if (ctx.see_flags) {
+    see_agent_flags(ctx.see_flags);
     return 0;
   }
   if (auto ready = actors::crash::report_crashes("agent"); !ready)
-    return refuse(with, ready.error().detail);
-  auto config = parse_agent_command_line(args);
+    return refuse(ctx, ready.error().detail);
+  auto config = parse_agent_command_line(ctx.args);
   if (!config) {
     if (config.error().reason == messages::error_reason::help_requested) {
       see_agent_flags(
-          [&](const auto& flags) { with.out(gateway::cli::help_of(self, flags, with.program)); });
+          [&](const auto& flags) { ctx.out(gateway::cli::help_of(ctx.self, flags, ctx.program)); });
       return 0;
     }
-    return refuse(with, config.error().detail);
+    return refuse(ctx, config.error().detail);
   }
   actors::allow_many_files();
   if (auto ready = set_up_log(config->log()); !ready)
-    return refuse(with, ready.error().detail);
+    return refuse(ctx, ready.error().detail);
   auto requests = signals::take_over();
   if (!requests)
-    return refuse(with, requests.error().detail);
+    return refuse(ctx, requests.error().detail);
   google::protobuf::SetLogHandler(log_of_protobuf);
 
   config = prepare_enrolled_start(*std::move(config), [&](std::chrono::milliseconds pause) {
@@ -208,10 +210,10 @@ int run_agent(const command& self, const std::vector<std::string>& args, const t
            (*asked != request_to_agent::interrupt && *asked != request_to_agent::terminate);
   });
   if (!config)
-    return refuse(with, config.error().detail);
-  const auto drill_files = prepare_drill(*config, with);
+    return refuse(ctx, config.error().detail);
+  const auto drill_files = prepare_drill(*config, ctx);
   if (!drill_files)
-    return refuse(with, "-drill: " + drill_files.error().detail);
+    return refuse(ctx, "-drill: " + drill_files.error().detail);
   const std::string pid_file = config->pid_file;
   auto& agent_requests = **requests;
   std::promise<messages::result<void>> left;
@@ -225,12 +227,12 @@ int run_agent(const command& self, const std::vector<std::string>& args, const t
        .on_joined = tell_ready,
        .on_give_up = [&agent_requests] { agent_requests.ask(request_to_agent::give_up); }});
   if (!running)
-    return refuse(with, running.error().detail);
+    return refuse(ctx, running.error().detail);
   if (auto written = write_pid(pid_file); !written) {
     left.set_value(stopped_without_leaving());
-    return refuse(with, written.error().detail);
+    return refuse(ctx, written.error().detail);
   }
-  greet(**running, with);
+  greet(**running, ctx);
   for (const auto& warning : (*running)->config().warnings)
     actors::log::warn("agent: {}", warning);
   actors::log::info("agent: Consul agent running!");
@@ -243,32 +245,27 @@ int run_agent(const command& self, const std::vector<std::string>& args, const t
   return code;
 }
 
-int validate(const command& self, const std::vector<std::string>& args, const terminal& with) {
+int validate(command_context& ctx) {
   bool quiet = false;
   bool show_settings = false;
   std::string format;
-  messages::go_flags flags;
-  flags.add("quiet", &quiet, "Print nothing if the configuration is valid.")
+  ctx.flags.add("quiet", &quiet, "Print nothing if the configuration is valid.")
       .add("config-format", &format,
            "Format of the configuration files: hcl or json. Default: by file extension.");
-  flags.add("show-settings", &show_settings,
-            "Print every setting with its effective value, as JSON. Secrets are hidden.");
-  if (const auto done = read_flags(self, flags, args, with))
+  ctx.flags.add("show-settings", &show_settings,
+                "Print every setting with its effective value, as JSON. Secrets are hidden.");
+  if (const auto done = ctx.parse_without_client())
     return *done;
-  if (flags.rest().empty()) {
-    with.err("Must specify at least one config file or directory\n");
-    return 1;
-  }
-  const auto config = preflight(flags.rest(), format);
-  if (!config) {
-    with.err("Config validation failed: " + config.error().detail + "\n");
-    return 1;
-  }
+  if (ctx.flags.rest().empty())
+    return ctx.fail("Must specify at least one config file or directory");
+  const auto config = preflight(ctx.flags.rest(), format);
+  if (!config)
+    return ctx.fail("Config validation failed: " + config.error().detail);
   if (quiet)
     return 0;
   for (const auto& warning : config->warnings)
-    with.err(warning + "\n");
-  with.out(show_settings ? settings_report(*config) : "Configuration is valid!\n");
+    ctx.err(warning + "\n");
+  ctx.out(show_settings ? settings_report(*config) : "Configuration is valid!\n");
   return 0;
 }
 

@@ -16,6 +16,7 @@
 #include "actors/runtime/outside.hpp"
 #include "deploy/agent/commands/commands.hpp"
 #include "deploy/agent/node/peers_file.hpp"
+#include "gateway/cli/command_context.hpp"
 #include "gateway/cli/json_text.hpp"
 #include "messages/catalog/timeline.hpp"
 #include "messages/cluster/history.hpp"
@@ -28,10 +29,9 @@ namespace troupe::agent {
 namespace {
 
 using gateway::cli::command;
+using gateway::cli::command_context;
 using gateway::cli::failed_request;
-using gateway::cli::read_flags;
 using gateway::cli::terminal;
-using gateway::cli::wrong_words;
 using messages::errc;
 using messages::failure;
 using messages::result;
@@ -103,18 +103,16 @@ result<std::string> describe_data_dir(const std::string& path, const terminal& w
   return text + "\n" + server_table(storage::latest_configuration(server));
 }
 
-int inspect_data_dir(const command& self, const std::vector<std::string>& args,
-                     const terminal& with) {
-  messages::go_flags flags;
-  flags.variable("TMPDIR", "Directory for the temporary copy. Default: /tmp");
-  if (const auto done = read_flags(self, flags, args, with))
+int inspect_data_dir(command_context& ctx) {
+  ctx.flags.variable("TMPDIR", "Directory for the temporary copy. Default: /tmp");
+  if (const auto done = ctx.parse_without_client())
     return *done;
-  if (flags.rest().size() != 1)
-    return wrong_words(self, flags, "Expected one argument: the data directory", with);
-  const auto text = describe_data_dir(flags.rest().front(), with);
+  if (ctx.flags.rest().size() != 1)
+    return ctx.usage_error("Expected one argument: the data directory");
+  const auto text = describe_data_dir(ctx.flags.rest().front(), ctx);
   if (!text)
-    return failed_request(with, "Error inspecting the data directory", text.error());
-  with.out(*text);
+    return failed_request(ctx, "Error inspecting the data directory", text.error());
+  ctx.out(*text);
   return 0;
 }
 
@@ -174,20 +172,18 @@ bool is_inside(const std::filesystem::path& folder, const std::filesystem::path&
   return !way.empty() && *way.begin() != "..";
 }
 
-int export_data_dir(const command& self, const std::vector<std::string>& args,
-                    const terminal& with) {
+int export_data_dir(command_context& ctx) {
   bool salvage = false;
-  messages::go_flags flags;
-  flags.add("salvage", &salvage, "Export what is intact from a damaged or incomplete server.");
-  if (const auto done = read_flags(self, flags, args, with))
+  ctx.flags.add("salvage", &salvage, "Export what is intact from a damaged or incomplete server.");
+  if (const auto done = ctx.parse_without_client())
     return *done;
-  if (flags.rest().size() != 2)
-    return wrong_words(self, flags, "Expected two arguments: the data directory and a file", with);
+  if (ctx.flags.rest().size() != 2)
+    return ctx.usage_error("Expected two arguments: the data directory and a file");
   const auto report =
-      export_data_directory(flags.rest().front(), flags.rest().back(), salvage, with);
+      export_data_directory(ctx.flags.rest().front(), ctx.flags.rest().back(), salvage, ctx);
   if (!report)
-    return failed_request(with, "Error exporting the data directory", report.error());
-  with.out(*report);
+    return failed_request(ctx, "Error exporting the data directory", report.error());
+  ctx.out(*report);
   return 0;
 }
 
@@ -245,26 +241,23 @@ result<messages::RaftConfiguration> recover_stopped_server(const std::string& pa
   return storage::latest_configuration(*server);
 }
 
-int recover_data_dir(const command& self, const std::vector<std::string>& args,
-                     const terminal& with) {
+int recover_data_dir(command_context& ctx) {
   std::string peers_file;
   bool alone = false;
-  messages::go_flags flags;
-  flags.add("alone", &alone, "Recover with this server as the only Raft peer.")
+  ctx.flags.add("alone", &alone, "Recover with this server as the only Raft peer.")
       .add("peers", &peers_file,
            "Recover with the servers in this file, which has the format of raft/peers.json.");
-  if (const auto done = read_flags(self, flags, args, with))
+  if (const auto done = ctx.parse_without_client())
     return *done;
-  if (flags.rest().size() != 1 || alone == !peers_file.empty())
-    return wrong_words(self, flags, "Expected either -alone or -peers, and the data directory",
-                       with);
-  const auto servers = recover_stopped_server(flags.rest().front(), peers_file, with);
+  if (ctx.flags.rest().size() != 1 || alone == !peers_file.empty())
+    return ctx.usage_error("Expected either -alone or -peers, and the data directory");
+  const auto servers = recover_stopped_server(ctx.flags.rest().front(), peers_file, ctx);
   if (!servers)
-    return failed_request(with, "Error recovering the data directory", servers.error());
-  with.out("Recovered. The cluster now has these servers:\n\n" + server_table(*servers) +
-           (servers->servers_size() > 1
-                ? "\nRecover each of them with the same file, then start them.\n"
-                : "\nStart this server. Do not recover any other.\n"));
+    return failed_request(ctx, "Error recovering the data directory", servers.error());
+  ctx.out("Recovered. The cluster now has these servers:\n\n" + server_table(*servers) +
+          (servers->servers_size() > 1
+               ? "\nRecover each of them with the same file, then start them.\n"
+               : "\nStart this server. Do not recover any other.\n"));
   return 0;
 }
 

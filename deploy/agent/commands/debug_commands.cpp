@@ -19,6 +19,7 @@
 #include "deploy/agent/commands/packed_folder.hpp"
 #include "gateway/cli/api_client.hpp"
 #include "gateway/cli/attention.hpp"
+#include "gateway/cli/command_context.hpp"
 #include "gateway/cli/json_text.hpp"
 #include "gateway/cli/user_program.hpp"
 #include "messages/go_compat/go_duration.hpp"
@@ -32,6 +33,7 @@ using gateway::cli::api_client;
 using gateway::cli::attention;
 using gateway::cli::caught_signals;
 using gateway::cli::command;
+using gateway::cli::command_context;
 using gateway::cli::object_at;
 using gateway::cli::terminal;
 using gateway::cli::text_at;
@@ -285,34 +287,30 @@ class capture {
   bool has_failure_ = false;
 };
 
-int debug(const command& self, const std::vector<std::string>& args, const terminal& with) {
+int debug(command_context& ctx) {
   capture_wishes wanted;
-  api_client client;
-  messages::go_flags flags;
-  wanted.add_flags(flags);
-  client.add_flags(flags);
-  if (const auto done = read_flags(self, flags, args, with))
+  wanted.add_flags(ctx.flags);
+  if (const auto done = ctx.parse())
     return *done;
-  const auto refuse = [&with](const std::string& why) {
-    with.err(fmt::format("==> {}\n", why));
-    return 1;
+  const auto refuse = [&ctx](const std::string& why) {
+    return ctx.fail(fmt::format("==> {}", why));
   };
-  if (!flags.rest().empty())
+  if (!ctx.flags.rest().empty())
     return refuse("debug: Too many arguments provided, expected 0");
-  if (wanted.since && !flags.given("duration"))
+  if (wanted.since && !ctx.flags.given("duration"))
     wanted.duration = std::max(duration_min, wanted.interval);
   if (const auto valid = wanted.check(); !valid)
     return refuse("Capture validation failed: " + valid.error().detail);
-  const auto agent = client.expect("GET", "/v1/agent/self");
+  const auto agent = ctx.client.expect("GET", "/v1/agent/self");
   if (!agent)
     return refuse("Capture validation failed: error querying target agent: " +
                   agent.error().detail);
-  if (wanted.has("pprof") && !client.expect("GET", "/debug/pprof/heap")) {
+  if (wanted.has("pprof") && !ctx.client.expect("GET", "/debug/pprof/heap")) {
     wanted.leave_out("pprof");
     if (wanted.captured.empty())
       return refuse(
           "Capture validation failed: profiling is disabled: set enable_debug on the agent");
-    with.out("    Skipping pprof: set enable_debug on the agent to capture profiles\n");
+    ctx.out("    Skipping pprof: set enable_debug on the agent to capture profiles\n");
   }
   const auto version =
       text_at(object_at(gateway::cli::object_of(agent->body), "Config"), "Version");
@@ -324,12 +322,12 @@ int debug(const command& self, const std::vector<std::string>& args, const termi
   // Logs and settings are nobody else's business.
   std::filesystem::permissions(wanted.output, std::filesystem::perms::owner_all, failed);
   const auto archive = wanted.result_name();
-  with.out(fmt::format(
+  ctx.out(fmt::format(
       "==> Starting debugger and capturing static information...\n"
       "     Agent Version: '{}'\n          Interval: '{}'\n"
       "          Duration: '{}'\n            Output: '{}'\n",
       version, to_go_duration(wanted.interval), to_go_duration(wanted.duration), archive));
-  if (!capture(client, wanted, with).carry_out(version)) {
+  if (!capture(ctx.client, wanted, ctx).carry_out(version)) {
     std::filesystem::remove_all(wanted.output, failed);
     return refuse("Nothing was captured");
   }
@@ -338,7 +336,7 @@ int debug(const command& self, const std::vector<std::string>& args, const termi
       return refuse("Archive creation failed: " + packed.error().detail);
     std::filesystem::remove_all(wanted.output, failed);
   }
-  with.out(fmt::format("    Saved debug archive: {}\n", archive));
+  ctx.out(fmt::format("    Saved debug archive: {}\n", archive));
   return 0;
 }
 

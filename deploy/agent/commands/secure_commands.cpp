@@ -19,7 +19,7 @@
 #include "deploy/agent/enrollment/credential_files.hpp"
 #include "deploy/agent/enrollment/enrollment.hpp"
 #include "deploy/agent/node/node_identity.hpp"
-#include "gateway/cli/api_client.hpp"
+#include "gateway/cli/command_context.hpp"
 #include "gateway/cli/json_text.hpp"
 #include "messages/acl/built_in.hpp"
 #include "messages/ca/authority.hpp"
@@ -40,6 +40,7 @@ namespace {
 namespace fs = std::filesystem;
 namespace certificates = messages::certificates;
 using gateway::cli::command;
+using gateway::cli::command_context;
 using gateway::cli::terminal;
 using messages::failure;
 using messages::result;
@@ -47,11 +48,6 @@ using texts = std::vector<std::string>;
 
 constexpr std::int32_t server_port = 8300;
 constexpr std::int64_t hours_a_token_lasts = 1;
-
-int failed(const terminal& with, const std::string& why) {
-  with.err(why + "\n");
-  return 1;
-}
 
 // What others reach this server at.
 result<std::string> own_address(const std::string& bind) {
@@ -102,32 +98,31 @@ result<std::string> first_join_token(const new_datacenter& made, const std::stri
   return certificates::sign_join_token(made.root.root(), said);
 }
 
-int secure(const command& self, const texts& args, const terminal& with) {
+int secure(command_context& ctx) {
   secure_node node;
   node.server = true;
   std::string datacenter = "dc1";
   std::int64_t uses = 1;
-  messages::go_flags flags;
-  add_node_flags(flags, node);
-  flags.add("datacenter", &datacenter, "Name of the new datacenter.")
+  add_node_flags(ctx.flags, node);
+  ctx.flags.add("datacenter", &datacenter, "Name of the new datacenter.")
       .add("uses", &uses, "Number of nodes that can use each printed join token.");
-  if (const auto done = read_flags(self, flags, args, with))
+  if (const auto done = ctx.parse_without_client())
     return *done;
-  if (!flags.rest().empty())
-    return wrong_words(self, flags, "secure " + flags.rest().front() + ": no such command", with);
+  if (!ctx.flags.rest().empty())
+    return ctx.usage_error("secure " + ctx.flags.rest().front() + ": no such command");
   const auto address = own_address(node.bind);
   const auto root = certificates::make_root(
       certificates::random_root_options(actors::unix_now_ns() / certificates::ns_a_second));
   if (!address || !root)
-    return failed(with, (address ? root.error() : address.error()).detail);
+    return ctx.fail((address ? root.error() : address.error()).detail);
   const new_datacenter made{messages::folded(datacenter), new_gossip_key(), random_uuid(), *root};
   const auto for_clients = first_join_token(made, *address, uses, false);
   const auto for_servers = first_join_token(made, *address, uses, true);
   if (!for_clients || !for_servers)
-    return failed(with, (for_clients ? for_servers : for_clients).error().detail);
+    return ctx.fail((for_clients ? for_servers : for_clients).error().detail);
   if (auto written = write_first_server(node, made); !written)
-    return failed(with, written.error().detail);
-  with.out(fmt::format(
+    return ctx.fail(written.error().detail);
+  ctx.out(fmt::format(
       "==> Wrote {0}\n==> Wrote {1}\n\n"
       "Start this server:\n    {2}\n\n"
       "Initial management token (CONSUL_HTTP_TOKEN):\n    {3}\n\n"
@@ -136,21 +131,19 @@ int secure(const command& self, const texts& args, const terminal& with) {
       "On another server, within an hour (this join token grants full access):\n"
       "    {4} secure join -server {6}\n",
       node.settings_file().string(), (fs::path(node.config_dir) / secure_authority_name).string(),
-      how_to_start(with, node), made.management_token, with.program, *for_clients, *for_servers));
+      how_to_start(ctx, node), made.management_token, ctx.program, *for_clients, *for_servers));
   return 0;
 }
 
 // -- further nodes ------------------------------------------------------------------------
 
-int make_token(const command& self, const texts& args, const terminal& with) {
+int make_token(command_context& ctx) {
   bool for_servers = false;
   std::int64_t uses = 1;
   std::string ttl = "1h";
   texts services;
   bool no_services = false;
-  gateway::cli::api_client client;
-  messages::go_flags flags;
-  flags
+  ctx.flags
       .add("server", &for_servers,
            "Create a join token for servers. It grants full access to the cluster.")
       .add("uses", &uses, "Number of nodes that can use the join token.")
@@ -160,30 +153,28 @@ int make_token(const command& self, const texts& args, const terminal& with) {
       .add("no-services", &no_services,
            "Require an ACL token for every service that the node registers.")
       .add("ttl", &ttl, "Time until the join token expires, such as 30m or 24h.");
-  client.add_flags(flags);
-  if (const auto done = read_flags(self, flags, args, with))
+  if (const auto done = ctx.parse())
     return *done;
   if (const auto time = messages::parse_go_duration(ttl); !time || time->count() <= 0)
-    return wrong_words(self, flags, "-ttl: \"" + ttl + "\" is not a positive duration, such as 30m",
-                       with);
+    return ctx.usage_error("-ttl: \"" + ttl + "\" is not a positive duration, such as 30m");
   if (uses < 1)
-    return wrong_words(self, flags, "-uses must be at least 1", with);
+    return ctx.usage_error("-uses must be at least 1");
   boost::json::object wanted{{"Server", for_servers}, {"Uses", uses}, {"TTL", ttl}};
   if (!services.empty())
     wanted["Services"] = boost::json::array(services.begin(), services.end());
   if (no_services)
     wanted["NoServices"] = true;
   const auto answer =
-      client.expect("PUT", "/v1/operator/join-token", {}, boost::json::serialize(wanted));
+      ctx.client.expect("PUT", "/v1/operator/join-token", {}, boost::json::serialize(wanted));
   if (!answer)
-    return failed(with, "Error creating a join token: " + answer.error().detail);
+    return ctx.fail("Error creating a join token: " + answer.error().detail);
   const auto made = gateway::cli::object_of(answer->body);
   const auto issued = certificates::read_join_token(gateway::cli::text_at(made, "Token"));
   if ((no_services || !services.empty()) && !(issued && issued->services))
-    return failed(with,
-                  "Error creating a join token: limiting services requires 0.11.0 on all servers");
-  with.out(fmt::format("{} secure join {}{}\n", with.program, for_servers ? "-server " : "",
-                       gateway::cli::text_at(made, "Token")));
+    return ctx.fail(
+        "Error creating a join token: limiting services requires 0.11.0 on all servers");
+  ctx.out(fmt::format("{} secure join {}{}\n", ctx.program, for_servers ? "-server " : "",
+                      gateway::cli::text_at(made, "Token")));
   return 0;
 }
 
@@ -210,71 +201,68 @@ bool may_join_despite(const failure& why, const secure_node& node, const termina
   return !is_new;
 }
 
-int join(const command& self, const texts& args, const terminal& with) {
+int join(command_context& ctx) {
   secure_node node;
-  messages::go_flags flags;
-  add_node_flags(flags, node);
-  flags.add("server", &node.server, "Configure this node as a server.");
-  if (const auto done = read_flags(self, flags, args, with))
+  add_node_flags(ctx.flags, node);
+  ctx.flags.add("server", &node.server, "Configure this node as a server.");
+  if (const auto done = ctx.parse_without_client())
     return *done;
-  if (flags.rest().size() != 1)
-    return wrong_words(self, flags, "Error: exactly one join token is required", with);
-  const auto& token = flags.rest().front();
+  if (ctx.flags.rest().size() != 1)
+    return ctx.usage_error("Error: exactly one join token is required");
+  const auto& token = ctx.flags.rest().front();
   const auto said = certificates::read_join_token(token);
   if (!said && token.find('.') == token.rfind('.'))
-    return failed(with, said.error().detail + ". The token is incomplete: copy the whole line.");
+    return ctx.fail(said.error().detail + ". The token is incomplete: copy the whole line.");
   if (!said)
-    return failed(with, said.error().detail);
+    return ctx.fail(said.error().detail);
   if (said->ends_unix_s < actors::unix_now_ns() / certificates::ns_a_second)
-    return failed(with, fmt::format("The join token has expired. Run `troupe secure token{}` on a "
-                                    "server to create a new one.",
-                                    node.server ? " -server" : ""));
+    return ctx.fail(
+        fmt::format("The join token has expired. Run `troupe secure token{}` on a "
+                    "server to create a new one.",
+                    node.server ? " -server" : ""));
   if (node.server && !said->for_servers)
-    return failed(
-        with,
+    return ctx.fail(
         "This join token is not valid for servers. Create one with `troupe secure token -server`.");
   if (!node.server && said->federation)
-    return failed(with, "This is a federation token, for a server: add -server.");
+    return ctx.fail("This is a federation token, for a server: add -server.");
   std::error_code ignored;
   if (node.server && !said->federation && !fs::exists(node.settings_file(), ignored) &&
       leads_own_cluster(data_dir_of(node)))
-    return failed(with, fmt::format("{} holds a single-server cluster, which would stay a second "
-                                    "one. Stop the agent, and move that directory's content away.",
-                                    fs::path(data_dir_of(node)).string()));
+    return ctx.fail(
+        fmt::format("{} holds a single-server cluster, which would stay a second "
+                    "one. Stop the agent, and move that directory's content away.",
+                    fs::path(data_dir_of(node)).string()));
   // A configured node keeps its address.
   if (!node.bind.empty() || !fs::exists(node.settings_file(), ignored)) {
     if (const auto address = own_address(node.bind); !address)
-      return failed(with, address.error().detail);
+      return ctx.fail(address.error().detail);
   }
   if (const auto checked = check_join_token(token, *said, node.server);
-      !checked && !may_join_despite(checked.error(), node, with))
+      !checked && !may_join_despite(checked.error(), node, ctx))
     return 1;
   if (auto written = write_joining_node(node, token, *said); !written)
-    return failed(with, written.error().detail);
+    return ctx.fail(written.error().detail);
   if (!node.server && said->for_servers)
-    with.err(
+    ctx.err(
         "Warning: this token also admits servers, and stays in this client's configuration. "
         "`troupe secure token` creates one for clients only.\n");
-  with.out(fmt::format("==> Wrote {}\n\nStart this node:\n    {}\n", node.settings_file().string(),
-                       how_to_start(with, node)));
+  ctx.out(fmt::format("==> Wrote {}\n\nStart this node:\n    {}\n", node.settings_file().string(),
+                      how_to_start(ctx, node)));
   return 0;
 }
 
-int share_dns_token(const command& self, const texts& args, const terminal& with) {
+int share_dns_token(command_context& ctx) {
   bool disables = false;
-  gateway::cli::api_client client;
-  messages::go_flags flags;
-  flags.add("disable", &disables, "Delete the token.");
-  client.add_flags(flags);
-  if (const auto done = read_flags(self, flags, args, with))
+  ctx.flags.add("disable", &disables, "Delete the token.");
+  if (const auto done = ctx.parse())
     return *done;
-  if (!flags.rest().empty())
-    return wrong_words(self, flags, "secure dns takes no arguments", with);
+  if (!ctx.flags.rest().empty())
+    return ctx.usage_error("secure dns takes no arguments");
   const std::string accessor(messages::acl::shared_dns_accessor);
   const auto path = "/v1/acl/token/" + accessor;
-  const auto found = client.expect("GET", path);
+  const auto found = ctx.client.expect("GET", path);
   if (!found && found.error().reason != messages::error_reason::requested_token_not_found)
-    return failed(with, "Error reading the DNS token: " + found.error().detail);
+    return ctx.fail("Error reading the DNS token: " + found.error().detail);
   boost::json::object token{{"AccessorID", accessor},
                             {"Description", "DNS token of all enrolled agents"}};
   token["TemplatedPolicies"].emplace_array().emplace_back(
@@ -282,35 +270,31 @@ int share_dns_token(const command& self, const texts& args, const terminal& with
   // An existing one stays as it is: an operator may have narrowed it.
   if (found.has_value() == disables) {
     const auto written =
-        disables ? client.expect("DELETE", path)
-                 : client.expect("PUT", "/v1/acl/token", {}, boost::json::serialize(token));
+        disables ? ctx.client.expect("DELETE", path)
+                 : ctx.client.expect("PUT", "/v1/acl/token", {}, boost::json::serialize(token));
     if (!written)
-      return failed(with, "Error writing the DNS token: " + written.error().detail);
+      return ctx.fail("Error writing the DNS token: " + written.error().detail);
   }
-  with.out(
-      disables
-          ? "Agents share no DNS token\n"
-          : fmt::format(
-                "Enrolled agents without acl.tokens.dns fetch the token {} within about 10 s.\n"
-                "Any client of their DNS port can look up all services and nodes.\n",
-                accessor));
+  ctx.out(disables
+              ? "Agents share no DNS token\n"
+              : fmt::format(
+                    "Enrolled agents without acl.tokens.dns fetch the token {} within about 10 s.\n"
+                    "Any client of their DNS port can look up all services and nodes.\n",
+                    accessor));
   return 0;
 }
 
-int revoke_token(const command& self, const texts& args, const terminal& with) {
-  gateway::cli::api_client client;
-  messages::go_flags flags;
-  client.add_flags(flags);
-  if (const auto done = read_flags(self, flags, args, with))
+int revoke_token(command_context& ctx) {
+  if (const auto done = ctx.parse())
     return *done;
-  if (flags.rest().size() != 1)
-    return wrong_words(self, flags, "Error: exactly one join token is required", with);
-  const boost::json::object body{{"Token", flags.rest().front()}};
+  if (ctx.flags.rest().size() != 1)
+    return ctx.usage_error("Error: exactly one join token is required");
+  const boost::json::object body{{"Token", ctx.flags.rest().front()}};
   const auto response =
-      client.expect("PUT", "/v1/operator/join-token/revoke", {}, boost::json::serialize(body));
+      ctx.client.expect("PUT", "/v1/operator/join-token/revoke", {}, boost::json::serialize(body));
   if (!response)
-    return failed(with, "Error revoking the join token: " + response.error().detail);
-  with.out("Join token revoked\n");
+    return ctx.fail("Error revoking the join token: " + response.error().detail);
+  ctx.out("Join token revoked\n");
   return 0;
 }
 

@@ -10,6 +10,7 @@
 #include <fmt/format.h>
 
 #include "gateway/cli/api_client.hpp"
+#include "gateway/cli/command_context.hpp"
 #include "gateway/cli/json_text.hpp"
 #include "messages/ca/join_token.hpp"
 #include "messages/go_compat/go_duration.hpp"
@@ -135,30 +136,26 @@ result<std::string> make_federation_token(const api_client& client, const federa
   return accessor_id ? request_federation_token(client, order, *accessor_id) : accessor_id;
 }
 
-int run_federate(const gateway::cli::command& self, const std::vector<std::string>& args,
-                 const gateway::cli::terminal& with) {
+int run_federate(gateway::cli::command_context& ctx) {
   federation_order order;
-  api_client client;
-  messages::go_flags flags;
-  flags.add("ttl", &order.ttl, "Time until the federation token expires, such as 30m or 24h.")
+  ctx.flags.add("ttl", &order.ttl, "Time until the federation token expires, such as 30m or 24h.")
       .add("renew", &order.renew,
            "Create a token for the servers of a secondary datacenter whose intermediate CA has "
            "expired.")
       .add("uses", &order.uses, "With -renew: number of servers that can use the token.");
-  client.add_flags(flags);
-  if (const auto done = read_flags(self, flags, args, with))
+  if (const auto done = ctx.parse())
     return *done;
-  if (flags.rest().size() != 1 || flags.rest().front().empty())
-    return wrong_words(self, flags, "The name of the secondary datacenter is required", with);
+  if (ctx.flags.rest().size() != 1 || ctx.flags.rest().front().empty())
+    return ctx.usage_error("The name of the secondary datacenter is required");
   if (const auto time = messages::parse_go_duration(order.ttl); !time || time->count() <= 0)
-    return wrong_words(self, flags, "-ttl must be a positive duration, such as 30m", with);
+    return ctx.usage_error("-ttl must be a positive duration, such as 30m");
   if (order.uses < 1 || (order.uses > 1 && !order.renew))
-    return wrong_words(self, flags, "-uses must be 1, or more with -renew", with);
-  order.datacenter = messages::folded(flags.rest().front());
-  const auto token = make_federation_token(client, order);
+    return ctx.usage_error("-uses must be 1, or more with -renew");
+  order.datacenter = messages::folded(ctx.flags.rest().front());
+  const auto token = make_federation_token(ctx.client, order);
   if (!token)
-    return gateway::cli::failed_request(with, "Error creating a federation token", token.error());
-  with.out(fmt::format("{} secure join -server {}\n", with.program, *token));
+    return gateway::cli::failed_request(ctx, "Error creating a federation token", token.error());
+  ctx.out(fmt::format("{} secure join -server {}\n", ctx.program, *token));
   return 0;
 }
 

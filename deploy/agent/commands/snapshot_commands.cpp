@@ -21,6 +21,7 @@
 #include "deploy/agent/node/snapshot_stores.hpp"
 #include "gateway/cli/api_client.hpp"
 #include "gateway/cli/attention.hpp"
+#include "gateway/cli/command_context.hpp"
 #include "gateway/cli/json_text.hpp"
 #include "gateway/cli/own_agent.hpp"
 #include "messages/error_reason.hpp"
@@ -37,9 +38,7 @@ using gateway::cli::api_client;
 using gateway::cli::failed_request;
 using gateway::cli::object_at;
 using gateway::cli::object_of;
-using gateway::cli::read_flags;
 using gateway::cli::text_at;
-using gateway::cli::wrong_words;
 using messages::errc;
 using messages::failure;
 using messages::result;
@@ -97,21 +96,19 @@ result<messages::ArchiveFacts> save_to(const api_client& client, const std::stri
   return facts;
 }
 
-int save_snapshot(const command& self, const std::vector<std::string>& args, const terminal& with) {
+int save_snapshot(command_context& ctx) {
   std::string parts;
-  api_client client;
-  messages::go_flags flags;
-  flags.add(
+  ctx.flags.add(
       "append-filename", &parts,
       "Comma-separated agent properties to append to the file name: version, dc, node, status.");
-  client.add_flags(flags);
-  if (const auto done = read_flags(self, flags, args, with))
+  if (const auto done = ctx.parse())
     return *done;
-  const auto given = file_argument(flags.rest(), with);
+  const auto given = file_argument(ctx.flags.rest(), ctx);
   if (!given)
     return 1;
-  const auto file = with_parts(client, *given, parts);
-  const auto saved = file ? save_to(client, *file) : result<messages::ArchiveFacts>(file.error());
+  const auto file = with_parts(ctx.client, *given, parts);
+  const auto saved =
+      file ? save_to(ctx.client, *file) : result<messages::ArchiveFacts>(file.error());
   if (!saved) {
     auto why = saved.error();
     // With ACLs, a server whose state is incomplete cannot even check the token.
@@ -119,23 +116,20 @@ int save_snapshot(const command& self, const std::vector<std::string>& args, con
       why.detail +=
           "\nIf the quorum is lost and -stale fails too, stop a surviving server and run `troupe "
           "data-dir export`.";
-    return failed_request(with, "Error saving snapshot", why);
+    return failed_request(ctx, "Error saving snapshot", why);
   }
-  with.out(fmt::format("Saved and verified snapshot to index {}\n", saved->index()));
+  ctx.out(fmt::format("Saved and verified snapshot to index {}\n", saved->index()));
   return 0;
 }
 
 // -- restore -------------------------------------------------------------------------------
 
-int restore_snapshot(const command& self, const std::vector<std::string>& args,
-                     const terminal& with) {
-  api_client client;
+int restore_snapshot(command_context& ctx) {
   bool allow_incomplete = false;
   bool force = false;
   std::vector<std::string> accepted_losses;
-  snapshot_target target{&client};
-  messages::go_flags flags;
-  flags
+  snapshot_target target{&ctx.client};
+  ctx.flags
       .add("accept-loss", &accepted_losses,
            "Restore a Consul snapshot despite the loss with this ID, which `snapshot inspect` "
            "shows. Can be repeated.")
@@ -147,38 +141,37 @@ int restore_snapshot(const command& self, const std::vector<std::string>& args,
            "Restore a Consul snapshot of this other datacenter, and move its nodes to the target.")
       .variable("TMPDIR",
                 "Directory in which a pipe is copied and a Consul snapshot is converted.");
-  client.add_flags(flags);
-  if (const auto done = read_flags(self, flags, args, with))
+  if (const auto done = ctx.parse())
     return *done;
-  const auto file = file_argument(flags.rest(), with);
+  const auto file = file_argument(ctx.flags.rest(), ctx);
   if (!file)
     return 1;
   if (::access(file->c_str(), R_OK) != 0)
-    return failed_request(with, "Error opening snapshot file",
+    return failed_request(ctx, "Error opening snapshot file",
                           {errc::io, "open " + *file + ": " + std::strerror(errno)});
-  const auto source = open_snapshot_source(*file, with, target);
+  const auto source = open_snapshot_source(*file, ctx, target);
   if (!source)
-    return failed_request(with, "Error restoring snapshot", source.error());
+    return failed_request(ctx, "Error restoring snapshot", source.error());
   const auto& report = source->consul;
   if (!report && !target.renamed_from.empty())
-    return failed_request(with, "Error restoring snapshot",
+    return failed_request(ctx, "Error restoring snapshot",
                           {errc::bad_request, "-from-datacenter needs a snapshot of Consul"});
   if (report) {
     if (const auto accepted = storage::consul::check_losses(*report, accepted_losses);
         !accepted && !allow_incomplete)
-      return failed_request(with, "Error restoring snapshot", accepted.error());
+      return failed_request(ctx, "Error restoring snapshot", accepted.error());
     for (const auto& blocker : report->blockers)
-      with.err("Warning: " + blocker + "\n");
-    with.err(fmt::format("Verified the Consul snapshot of index {}; restoring it\n",
-                         report->source.index()));
+      ctx.err("Warning: " + blocker + "\n");
+    ctx.err(fmt::format("Verified the Consul snapshot of index {}; restoring it\n",
+                        report->source.index()));
   }
   api_client::parameters query;
   if (force)
     query.emplace_back("force", "");
-  if (const auto done = client.upload("/v1/snapshot", source->path, query); !done)
-    return failed_request(with, "Error restoring snapshot", done.error());
+  if (const auto done = ctx.client.upload("/v1/snapshot", source->path, query); !done)
+    return failed_request(ctx, "Error restoring snapshot", done.error());
   const bool is_whole = !report || (report->warnings.empty() && report->blockers.empty());
-  with.out(is_whole ? "Restored snapshot\n" : "Restored snapshot, with the warnings above\n");
+  ctx.out(is_whole ? "Restored snapshot\n" : "Restored snapshot, with the warnings above\n");
   return 0;
 }
 
@@ -244,12 +237,9 @@ void run_schedule(api_client client, actors::snapshots::schedule_settings settin
   }
 }
 
-int run_snapshot_agent(const command& self, const std::vector<std::string>& args,
-                       const terminal& with) {
+int run_snapshot_agent(command_context& ctx) {
   saved_snapshot_options wanted{.path = {}, .s3 = s3_settings_of_environment(), .keep = 30};
-  api_client client;
-  messages::go_flags flags;
-  flags.add("path", &wanted.path, "Directory to save snapshots in.")
+  ctx.flags.add("path", &wanted.path, "Directory to save snapshots in.")
       .add("aws-s3-bucket", &wanted.s3.bucket, "S3 bucket to save snapshots in, instead of -path.")
       .add("aws-s3-region", &wanted.s3.region, "Region of the S3 bucket.")
       .shown_default(actors::snapshots::s3_settings{}.region)
@@ -278,33 +268,31 @@ int run_snapshot_agent(const command& self, const std::vector<std::string>& args
       .variable("AWS_PROFILE", "Profile in the shared AWS credentials file.")
       .variable("AWS_CA_BUNDLE", "CA certificate file for the S3 endpoint.")
       .variable("TMPDIR", "Directory for snapshots before their upload.");
-  client.add_flags(flags);
-  if (const auto done = read_flags(self, flags, args, with))
+  if (const auto done = ctx.parse())
     return *done;
   if (wanted.path.empty() == wanted.s3.bucket.empty())
-    return wrong_words(self, flags, "Error: specify exactly one of -path and -aws-s3-bucket", with);
+    return ctx.usage_error("Error: specify exactly one of -path and -aws-s3-bucket");
   if (wanted.interval < std::chrono::seconds{1} || wanted.keep_for.count() < 0)
-    return wrong_words(self, flags,
-                       "Error: -interval must be at least 1s, and -keep-for must not be negative",
-                       with);
+    return ctx.usage_error(
+        "Error: -interval must be at least 1s, and -keep-for must not be negative");
   if (!wanted.s3.kms_key.empty() && !wanted.s3.enable_kms)
-    return wrong_words(self, flags, "Error: -aws-s3-kms-key needs -aws-s3-enable-kms", with);
+    return ctx.usage_error("Error: -aws-s3-kms-key needs -aws-s3-enable-kms");
   fs::path scratch;
   if (!wanted.s3.bucket.empty()) {
     const auto sources =
         actors::snapshots::credential_sources(wanted.s3, actors::snapshots::process_environment);
     if (!sources)
-      return wrong_words(self, flags, sources.error().detail, with);
+      return ctx.usage_error(sources.error().detail);
     std::error_code error;
     scratch = fs::temp_directory_path(error);
     if (error)
-      return failed_request(with, "Error finding TMPDIR", {errc::io, error.message()});
+      return failed_request(ctx, "Error finding TMPDIR", {errc::io, error.message()});
   }
   const gateway::cli::caught_signals stop{SIGINT, SIGTERM};
   auto schedule = open_schedule(wanted, scratch, stop.descriptor());
   if (!schedule)
-    return wrong_words(self, flags, schedule.error().detail, with);
-  run_schedule(client, std::move(*schedule), stop.descriptor(), with);
+    return ctx.usage_error(schedule.error().detail);
+  run_schedule(ctx.client, std::move(*schedule), stop.descriptor(), ctx);
   return 0;
 }
 

@@ -10,6 +10,7 @@
 #include <fmt/format.h>
 
 #include "deploy/agent/commands/snapshot_source.hpp"
+#include "gateway/cli/command_context.hpp"
 #include "gateway/cli/json_text.hpp"
 #include "gateway/cli/table.hpp"
 #include "messages/text/utf8.hpp"
@@ -23,7 +24,6 @@ namespace {
 
 namespace json = boost::json;
 using gateway::cli::failed_request;
-using gateway::cli::read_flags;
 using gateway::cli::table;
 using messages::ArchiveFacts;
 using messages::result;
@@ -167,34 +167,30 @@ std::optional<std::string> file_argument(const std::vector<std::string>& rest,
   return std::nullopt;
 }
 
-int inspect_snapshot(const command& self, const std::vector<std::string>& args,
-                     const terminal& with) {
+int inspect_snapshot(command_context& ctx) {
   inspect_options options;
-  messages::go_flags flags;
-  flags.add("format", &options.format, "Output format: pretty or json.")
+  ctx.flags.add("format", &options.format, "Output format: pretty or json.")
       .add("kvdetails", &options.kv_details, "Also show KV usage by key prefix.")
       .add("kvdepth", &options.kv_depth,
            "With -kvdetails: number of path segments to group keys by.")
       .add("kvfilter", &options.kv_filter, "With -kvdetails: include only keys with this prefix.");
-  if (const auto done = read_flags(self, flags, args, with))
+  if (const auto done = ctx.parse_without_client())
     return *done;
-  const auto name = file_argument(flags.rest(), with);
+  const auto name = file_argument(ctx.flags.rest(), ctx);
   if (!name)
     return 1;
-  if (options.format != "pretty" && options.format != "json") {
-    with.err(fmt::format("Unknown format: {}\n", options.format));
-    return 1;
-  }
-  const auto source = open_snapshot_source(*name, with);
+  if (options.format != "pretty" && options.format != "json")
+    return ctx.fail(fmt::format("Unknown format: {}", options.format));
+  const auto source = open_snapshot_source(*name, ctx);
   auto file = source ? archive_reader::open(source->path) : source.error();
   const auto keys = file ? keys_in(**file, options) : result<std::vector<totals>>(file.error());
   if (!keys)
-    return failed_request(with, "Error reading snapshot", keys.error());
+    return failed_request(ctx, "Error reading snapshot", keys.error());
   const auto& facts = source->consul ? source->consul->source : (*file)->facts();
   if (source->consul) {
     for (const auto& blocker : source->consul->blockers)
-      with.err("Needs " + storage::consul::flag_to_accept(blocker) + " to restore: " + blocker +
-               "\n");
+      ctx.err("Needs " + storage::consul::flag_to_accept(blocker) + " to restore: " + blocker +
+              "\n");
   }
   std::vector<totals> tables;
   for (const auto& one : facts.tables())
@@ -203,35 +199,33 @@ int inspect_snapshot(const command& self, const std::vector<std::string>& args,
   const auto datacenter =
       messages::to_valid_utf8(source->consul ? source->consul->datacenter : facts.datacenter());
   if (options.format == "json")
-    with.out(as_json(facts, datacenter, tables, *keys));
+    ctx.out(as_json(facts, datacenter, tables, *keys));
   else
-    with.out(pretty(facts, datacenter, tables) +
-             (options.kv_details ? totals_text(*keys, "Key Name") : ""));
+    ctx.out(pretty(facts, datacenter, tables) +
+            (options.kv_details ? totals_text(*keys, "Key Name") : ""));
   return 0;
 }
 
-int decode_snapshot(const command& self, const std::vector<std::string>& args,
-                    const terminal& with) {
-  messages::go_flags flags;
-  if (const auto done = read_flags(self, flags, args, with))
+int decode_snapshot(command_context& ctx) {
+  if (const auto done = ctx.parse_without_client())
     return *done;
-  const auto name = file_argument(flags.rest(), with);
+  const auto name = file_argument(ctx.flags.rest(), ctx);
   if (!name)
     return 1;
-  const auto source = open_snapshot_source(*name, with);
+  const auto source = open_snapshot_source(*name, ctx);
   auto file = source ? archive_reader::open(source->path) : source.error();
   if (!file)
-    return failed_request(with, "Error reading snapshot", file.error());
+    return failed_request(ctx, "Error reading snapshot", file.error());
   for (;;) {
     const auto rows = (*file)->next(piece_bytes);
     if (!rows)
-      return failed_request(with, "Error reading snapshot", rows.error());
+      return failed_request(ctx, "Error reading snapshot", rows.error());
     if (!*rows)
       return 0;
     const auto slot = *storage::find_state_table((*rows)->table());
     for (const auto& row : (*rows)->rows())
-      with.out(fmt::format("{{\"Type\":\"{}\",\"Data\":{}}}\n", (*rows)->table(),
-                           storage::json_of_row(slot, row.key(), row.value())));
+      ctx.out(fmt::format("{{\"Type\":\"{}\",\"Data\":{}}}\n", (*rows)->table(),
+                          storage::json_of_row(slot, row.key(), row.value())));
   }
 }
 

@@ -6,6 +6,7 @@
 #include "deploy/agent/commands/commands.hpp"
 #include "deploy/agent/kubernetes_sync/sync_loop.hpp"
 #include "deploy/agent/logging/log_lines.hpp"
+#include "gateway/cli/command_context.hpp"
 #include "gateway/cli/json_text.hpp"
 
 namespace troupe::agent {
@@ -85,21 +86,17 @@ struct sync_flags {
   }
 };
 
-int run_sync_command(const gateway::cli::command& self, const std::vector<std::string>& args,
-                     const gateway::cli::terminal& with) {
+int run_sync_command(gateway::cli::command_context& ctx) {
   sync_flags given;
-  gateway::cli::api_client client;
-  messages::go_flags flags;
-  given.declare(flags);
-  client.add_flags(flags);
-  if (const auto done = read_flags(self, flags, args, with))
+  given.declare(ctx.flags);
+  if (const auto done = ctx.parse())
     return *done;
-  if (!flags.rest().empty())
-    return wrong_words(self, flags, "Should have no non-flag arguments.", with);
+  if (!ctx.flags.rest().empty())
+    return ctx.usage_error("Should have no non-flag arguments.");
   if (const auto problem = given.problem(); !problem.empty())
-    return wrong_words(self, flags, problem, with);
+    return ctx.usage_error(problem);
   if (const auto ready = actors::crash::report_crashes("sync"); !ready)
-    return wrong_usage(with, ready.error().detail);
+    return wrong_usage(ctx, ready.error().detail);
   // Before the log's thread, which inherits the mask.
   const gateway::cli::caught_signals signals{SIGINT, SIGTERM};
   std::signal(SIGPIPE, SIG_IGN);
@@ -112,10 +109,10 @@ int run_sync_command(const gateway::cli::command& self, const std::vector<std::s
                                     {"service_account_dir", given.account_dir}};
   cloud_join::api_session session(options.feed.is_canceled);
   if (const auto access = find_cluster_access(options.feed.credentials, session); !access)
-    return wrong_usage(with, session.printable(access.error().detail));
+    return wrong_usage(ctx, session.printable(access.error().detail));
   if (const auto ready = set_up_log(given.log); !ready)
-    return wrong_usage(with, ready.error().detail);
-  catalog_node node(client, given.node, signals.descriptor());
+    return wrong_usage(ctx, ready.error().detail);
+  catalog_node node(ctx.client, given.node, signals.descriptor());
   run_sync_loop(options, node);
   return 0;
 }

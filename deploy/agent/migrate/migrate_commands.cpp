@@ -9,6 +9,7 @@
 #include "deploy/agent/commands/commands.hpp"
 #include "deploy/agent/migrate/compare.hpp"
 #include "deploy/agent/migrate/findings.hpp"
+#include "gateway/cli/command_context.hpp"
 #include "gateway/cli/json_text.hpp"
 #include "gateway/cli/output_format.hpp"
 #include "messages/go_compat/go_quote.hpp"
@@ -24,34 +25,30 @@ namespace cli = gateway::cli;
 constexpr int exit_with_findings = 2;
 constexpr const char* scratch_help = "Directory for temporary copies of the snapshots.";
 
-int run_check(const cli::command& self, const std::vector<std::string>& args,
-              const cli::terminal& with) {
-  cli::api_client client;
-  cli::output_format format;
+int run_check(cli::command_context& ctx) {
   std::vector<std::string> paths;
-  messages::go_flags flags;
-  flags.add("config-dir", &paths, "Directory of an agent's configuration files. May be repeated.")
+  ctx.flags
+      .add("config-dir", &paths, "Directory of an agent's configuration files. May be repeated.")
       .add("config-file", &paths, "Configuration file of an agent. May be repeated.")
       .variable("TMPDIR", scratch_help);
-  format.add_flag(flags);
-  client.add_flags(flags);
-  if (const auto done = format.read_flags(self, flags, args, with))
+  ctx.add_format_flag();
+  if (const auto done = ctx.parse())
     return *done;
-  if (!flags.rest().empty())
-    return cli::wrong_words(self, flags, "This command takes no arguments.", with);
+  if (!ctx.flags.rest().empty())
+    return ctx.usage_error("This command takes no arguments.");
   findings found;
-  const auto local = check_agent(client, found);
+  const auto local = check_agent(ctx.client, found);
   if (!local)
-    return cli::failed_request(with, "Error querying Consul", local.error());
-  const auto datacenter = client.datacenter().empty() ? *local : client.datacenter();
-  auto nodes = check_stored_data(client, found, with);
+    return cli::failed_request(ctx, "Error querying Consul", local.error());
+  const auto datacenter = ctx.client.datacenter().empty() ? *local : ctx.client.datacenter();
+  auto nodes = check_stored_data(ctx.client, found, ctx);
   if (datacenter == *local)
-    check_members(client, std::move(nodes), found);
+    check_members(ctx.client, std::move(nodes), found);
   else
     found.add({severity::unchecked, "agent", "The agents of " + datacenter + " were not checked.",
                "Run the check against an agent of that datacenter, with agent:read."});
   check_configuration(paths, datacenter, found);
-  found.print(format.is_json(), with);
+  found.print(ctx.is_json(), ctx);
   return found.is_ready() ? 0 : exit_with_findings;
 }
 
@@ -141,46 +138,39 @@ std::vector<std::string> left_out_of(const saved_state& state) {
   return all;
 }
 
-int run_verify(const cli::command& self, const std::vector<std::string>& args,
-               const cli::terminal& with) {
-  cli::api_client client;
-  cli::output_format format;
+int run_verify(cli::command_context& ctx) {
   consul_flags consul;
   std::string file;
   std::uint64_t listed_max = 20;
-  snapshot_target target{&client};
-  messages::go_flags flags;
-  flags.add("snapshot", &file, "Consul snapshot file to compare with.")
+  snapshot_target target{&ctx.client};
+  ctx.flags.add("snapshot", &file, "Consul snapshot file to compare with.")
       .add("from-datacenter", &target.renamed_from,
            "Consul's name of the datacenter, if the restore renamed it.")
       .add("list", &listed_max, "Differences to list of each kind and change. All are counted.")
       .variable("TMPDIR", scratch_help);
-  format.add_flag(flags);
-  consul.add_to(flags);
-  client.add_flags(flags);
-  if (const auto done = format.read_flags(self, flags, args, with))
+  ctx.add_format_flag();
+  consul.add_to(ctx.flags);
+  if (const auto done = ctx.parse())
     return *done;
-  if (!flags.rest().empty() || file.empty() != consul.has_address())
-    return cli::wrong_words(self, flags, "Give either -snapshot or -consul-http-addr.", with);
-  auto after = saved_state::download(client, with);
+  if (!ctx.flags.rest().empty() || file.empty() != consul.has_address())
+    return ctx.usage_error("Give either -snapshot or -consul-http-addr.");
+  auto after = saved_state::download(ctx.client, ctx);
   if (after && after->conversion())
-    return cli::wrong_usage(with, "-http-addr is a Consul agent; it must name a troupe agent");
+    return cli::wrong_usage(ctx, "-http-addr is a Consul agent; it must name a troupe agent");
   if (!after)
-    return cli::failed_request(with, "Not verified: error reading troupe's data", after.error());
-  auto before =
-      file.empty() ? consul.download(target, with) : saved_state::open(file, with, target);
+    return cli::failed_request(ctx, "Not verified: error reading troupe's data", after.error());
+  auto before = file.empty() ? consul.download(target, ctx) : saved_state::open(file, ctx, target);
   if (!before)
-    return cli::failed_request(with, "Not verified: error reading Consul's data", before.error());
+    return cli::failed_request(ctx, "Not verified: error reading Consul's data", before.error());
   if (!before->conversion())
     return cli::wrong_usage(
-        with, file.empty() ? "-consul-http-addr is a troupe agent; it must name a Consul agent"
-                           : "-snapshot is a snapshot of troupe; it must be one of Consul");
+        ctx, file.empty() ? "-consul-http-addr is a troupe agent; it must name a Consul agent"
+                          : "-snapshot is a snapshot of troupe; it must be one of Consul");
   auto kinds = compare(*before, *after, listed_max);
   if (!kinds)
-    return cli::failed_request(with, "Not verified: error reading a snapshot", kinds.error());
-  return print_comparison(*kinds, left_out_of(*before), format.is_json(), with)
-             ? 0
-             : exit_with_findings;
+    return cli::failed_request(ctx, "Not verified: error reading a snapshot", kinds.error());
+  return print_comparison(*kinds, left_out_of(*before), ctx.is_json(), ctx) ? 0
+                                                                            : exit_with_findings;
 }
 
 }  // namespace

@@ -11,6 +11,7 @@
 #include "deploy/agent/logging/log_lines.hpp"
 #include "deploy/agent/proxy/agent_requests.hpp"
 #include "deploy/agent/proxy/proxy_process.hpp"
+#include "gateway/cli/command_context.hpp"
 #include "gateway/cli/commands/mesh_commands.hpp"
 #include "messages/go_compat/go_quote.hpp"
 
@@ -89,40 +90,35 @@ messages::result<proxy_plan> prepare_proxy(const proxy_flags& given,
   return plan;
 }
 
-int run_connect_proxy(const gateway::cli::command& self, const std::vector<std::string>& args,
-                      const gateway::cli::terminal& with) {
+int run_connect_proxy(gateway::cli::command_context& ctx) {
   proxy_flags given;
-  gateway::cli::api_client client;
-  messages::go_flags flags;
-  given.declare(flags);
-  client.add_flags(flags);
-  if (const auto done = read_flags(self, flags, args, with))
+  given.declare(ctx.flags);
+  if (const auto done = ctx.parse())
     return *done;
-  if (!flags.rest().empty())
-    return wrong_words(self, flags, "Should have no non-flag arguments.", with);
-  const auto refuse_to_run = [&with](const messages::failure& why) {
-    with.err("==> Error preparing configuration: " + why.detail + "\n");
-    return 1;
+  if (!ctx.flags.rest().empty())
+    return ctx.usage_error("Should have no non-flag arguments.");
+  const auto refuse_to_run = [&ctx](const messages::failure& why) {
+    return ctx.fail("==> Error preparing configuration: " + why.detail);
   };
   if (const auto ready = actors::crash::report_crashes("proxy"); !ready)
     return refuse_to_run(ready.error());
   actors::allow_many_files();
   // Before there are other threads, which inherit the mask.
   const gateway::cli::caught_signals signals{SIGINT, SIGTERM};
-  const auto plan = prepare_proxy(given, client);
+  const auto plan = prepare_proxy(given, ctx.client);
   if (!plan)
     return refuse_to_run(plan.error());
   // Neither a closed log pipe nor a reload signal may end the traffic.
   std::signal(SIGPIPE, SIG_IGN);
   std::signal(SIGHUP, SIG_IGN);
   if (!given.log_json)
-    with.out(proxy_banner(plan->subject));
+    ctx.out(proxy_banner(plan->subject));
   for (const auto& warning : plan->warnings)
     actors::log::warn("proxy: {}", warning);
-  if (const auto ran = run_proxy_process(*plan, client, signals); !ran)
+  if (const auto ran = run_proxy_process(*plan, ctx.client, signals); !ran)
     return refuse_to_run(ran.error());
   if (!given.log_json)
-    with.out("==> Consul Connect proxy shutdown\n");
+    ctx.out("==> Consul Connect proxy shutdown\n");
   return 0;
 }
 

@@ -8,6 +8,7 @@
 #include "actors/runtime/crash/saved_reports.hpp"
 #include "actors/telemetry/limit_metrics.hpp"
 #include "deploy/agent/commands/commands.hpp"
+#include "gateway/cli/command_context.hpp"
 
 namespace troupe::agent {
 
@@ -30,27 +31,22 @@ int stop_sidecar_hosts(const actors::mesh_proxy::host_directory& directory,
   return 0;
 }
 
-int run_sidecar_host_command(const gateway::cli::command& self,
-                             const std::vector<std::string>& args,
-                             const gateway::cli::terminal& with) {
+int run_sidecar_host_command(gateway::cli::command_context& ctx) {
   std::string data_dir;
   bool stops = false;
-  messages::go_flags flags;
-  flags.add("data-dir", &data_dir, "The agent's data directory. Required.")
+  ctx.flags.add("data-dir", &data_dir, "The agent's data directory. Required.")
       .add("stop", &stops, "Stop the hosted sidecars and delete their stored configurations.");
-  if (const auto done = read_flags(self, flags, args, with))
+  if (const auto done = ctx.parse_without_client())
     return *done;
-  if (data_dir.empty() || !flags.rest().empty())
-    return wrong_words(self, flags, "Needs -data-dir and no other arguments.", with);
+  if (data_dir.empty() || !ctx.flags.rest().empty())
+    return ctx.usage_error("Needs -data-dir and no other arguments.");
   const actors::mesh_proxy::host_directory directory(data_dir);
   if (stops)
-    return stop_sidecar_hosts(directory, with);
+    return stop_sidecar_hosts(directory, ctx);
   if (struct stat input{}; ::fstat(STDIN_FILENO, &input) != 0 || !S_ISSOCK(input.st_mode))
-    return wrong_words(self, flags, "Only an agent runs this command without -stop.", with);
-  if (const auto ready = actors::crash::report_crashes("sidecar host"); !ready) {
-    with.err(ready.error().detail + "\n");
-    return 1;
-  }
+    return ctx.usage_error("Only an agent runs this command without -stop.");
+  if (const auto ready = actors::crash::report_crashes("sidecar host"); !ready)
+    return ctx.fail(ready.error().detail);
   actors::crash::save_reports_in(data_dir);
   ::prctl(PR_SET_NAME, "troupe-sidecars");
   ::umask(S_IRWXG | S_IRWXO);

@@ -5,6 +5,7 @@
 
 #include <fmt/format.h>
 
+#include "gateway/cli/command_context.hpp"
 #include "gateway/cli/commands/acl_links.hpp"
 
 namespace troupe::gateway::cli {
@@ -50,97 +51,97 @@ struct policy_given {
   }
 };
 
-int create_policy(const command& self, const texts& args, const terminal& with) {
-  acl_request request(self, with);
+int create_policy(command_context& ctx) {
+  acl_request request(ctx);
   request.add_meta();
   policy_given given;
-  given.add_flags(request.flags);
-  if (const auto done = request.read(args))
+  given.add_flags(ctx.flags);
+  if (const auto done = request.parse())
     return *done;
   if (given.name.empty())
-    return request.misused("Missing require '-name' flag");
+    return ctx.fail("Missing require '-name' flag");
   json::object body;
-  if (auto taken = given.apply_to(body, with); !taken)
-    return request.misused("Error loading rules: " + taken.error().detail);
+  if (auto taken = given.apply_to(body, ctx); !taken)
+    return ctx.fail("Error loading rules: " + taken.error().detail);
   return request.send("PUT", "/v1/acl/policy", json::serialize(body), "Failed to create new policy",
                       show_policy);
 }
 
-int update_policy(const command& self, const texts& args, const terminal& with) {
-  acl_request request(self, with);
+int update_policy(command_context& ctx) {
+  acl_request request(ctx);
   request.add_meta();
   policy_given given;
-  given.add_flags(request.flags);
+  given.add_flags(ctx.flags);
   bool no_merge = false;
-  request.flags.add("id", &given.id, "ID of the policy, or a unique prefix. Required to rename it.")
+  ctx.flags.add("id", &given.id, "ID of the policy, or a unique prefix. Required to rename it.")
       .add("no-merge", &no_merge,
            "Clear the description, rules and datacenters unless they are specified.");
-  if (const auto done = request.read(args))
+  if (const auto done = request.parse())
     return *done;
   if (given.id.empty() && given.name.empty())
-    return request.misused("Must specify the -id or -name parameter");
+    return ctx.fail("Must specify the -id or -name parameter");
   const auto id = request.id_of(policy_kind, given.id, given.name);
   if (!id)
-    return failed_request(with, "Error determining policy ID", id.error());
+    return failed_request(ctx, "Error determining policy ID", id.error());
   const auto path = "/v1/acl/policy/" + escape(*id, false);
   auto present = request.present(path);
   if (!present)
-    return failed_request(with, "Error when retrieving current policy", present.error());
+    return failed_request(ctx, "Error when retrieving current policy", present.error());
   auto& body = *present;
   if (no_merge)
     body = json::object{{"ID", *id}, {"Name", text_at(body, "Name")}};
-  if (auto taken = given.apply_to(body, with); !taken)
-    return request.misused("Error loading rules: " + taken.error().detail);
+  if (auto taken = given.apply_to(body, ctx); !taken)
+    return ctx.fail("Error loading rules: " + taken.error().detail);
   return request.send("PUT", path, json::serialize(body), "Error updating policy", show_policy);
 }
 
-int create_role(const command& self, const texts& args, const terminal& with) {
-  acl_request request(self, with);
+int create_role(command_context& ctx) {
+  acl_request request(ctx);
   request.add_meta();
   links_given links;
   std::string name;
   std::string description;
-  request.flags.add("name", &name, "Name of the role.")
+  ctx.flags.add("name", &name, "Name of the role.")
       .add("description", &description, "Human-readable description.");
-  links.add_flags(request.flags, false);
-  if (const auto done = request.read(args))
+  links.add_flags(ctx.flags, false);
+  if (const auto done = request.parse())
     return *done;
   if (name.empty())
-    return request.misused("Missing require '-name' flag");
+    return ctx.fail("Missing require '-name' flag");
   json::object body{{"Name", name}, {"Description", description}};
   if (auto applied = links.apply_to(body, request); !applied)
-    return failed_request(with, "Error", applied.error());
+    return failed_request(ctx, "Error", applied.error());
   return request.send("PUT", "/v1/acl/role", json::serialize(body), "Failed to create new role",
                       show_role);
 }
 
-int update_role(const command& self, const texts& args, const terminal& with) {
-  acl_request request(self, with);
+int update_role(command_context& ctx) {
+  acl_request request(ctx);
   links_given links;
   std::string id;
   std::string name;
   std::optional<std::string> description;
   bool no_merge = false;
-  request.flags.add("id", &id, "ID of the role, or a unique prefix. Required to rename it.")
+  ctx.flags.add("id", &id, "ID of the role, or a unique prefix. Required to rename it.")
       .add("name", &name, "Name of the role.")
       .add("description", &description, "Human-readable description.")
       .add("no-merge", &no_merge,
            "Replace the description and all links instead of merging with the current ones.");
   request.add_meta();
-  links.add_flags(request.flags, false);
-  links.appended.templates.add_flags(request.flags, "append-");
-  links.replacing.add_flags(request.flags, "replace-");
-  if (const auto done = request.read(args))
+  links.add_flags(ctx.flags, false);
+  links.appended.templates.add_flags(ctx.flags, "append-");
+  links.replacing.add_flags(ctx.flags, "replace-");
+  if (const auto done = request.parse())
     return *done;
   if (id.empty() && name.empty())
-    return request.misused("Cannot update a role without specifying the -id or -name parameter");
+    return ctx.fail("Cannot update a role without specifying the -id or -name parameter");
   const auto which = request.id_of(role_kind, id, name);
   if (!which)
-    return failed_request(with, "Error determining role ID", which.error());
+    return failed_request(ctx, "Error determining role ID", which.error());
   const auto path = "/v1/acl/role/" + escape(*which, false);
   auto present = request.present(path);
   if (!present)
-    return failed_request(with, "Error when retrieving current role", present.error());
+    return failed_request(ctx, "Error when retrieving current role", present.error());
   auto& body = *present;
   if (no_merge)
     clear_links(body);
@@ -149,29 +150,29 @@ int update_role(const command& self, const texts& args, const terminal& with) {
   if (description || no_merge)
     body["Description"] = description.value_or("");
   if (auto applied = links.apply_to(body, request); !applied)
-    return failed_request(with, "Error", applied.error());
+    return failed_request(ctx, "Error", applied.error());
   return request.send("PUT", path, json::serialize(body), "Error updating role", show_role);
 }
 
 // By id or by name.
 template <bool is_policy>
-int read_named(const command& self, const texts& args, const terminal& with) {
+int read_named(command_context& ctx) {
   constexpr const char* kind = is_policy ? "policy" : "role";
-  acl_request request(self, with);
+  acl_request request(ctx);
   request.add_meta();
   std::string id;
   std::string name;
-  request.flags.add("id", &id, "Select by ID or unique ID prefix.")
+  ctx.flags.add("id", &id, "Select by ID or unique ID prefix.")
       .add("name", &name, "Select by name.");
-  if (const auto done = request.read(args))
+  if (const auto done = request.parse())
     return *done;
   if (id.empty() && name.empty())
-    return request.misused("Must specify either the -id or -name parameters");
+    return ctx.fail("Must specify either the -id or -name parameters");
   auto which = "name/" + escape(name, true);
   if (!id.empty()) {
     const auto full = request.id_of(is_policy ? policy_kind : role_kind, id);
     if (!full)
-      return failed_request(with, fmt::format("Error determining {} ID", kind), full.error());
+      return failed_request(ctx, fmt::format("Error determining {} ID", kind), full.error());
     which = escape(*full, false);
   }
   return request.send("GET", fmt::format("/v1/acl/{}/{}", kind, which), {},
@@ -179,26 +180,25 @@ int read_named(const command& self, const texts& args, const terminal& with) {
 }
 
 template <bool is_policy>
-int delete_named(const command& self, const texts& args, const terminal& with) {
+int delete_named(command_context& ctx) {
   constexpr const char* kind = is_policy ? "policy" : "role";
-  acl_request request(self, with, acl_request::format_unused);
+  acl_request request(ctx, acl_request::format_unused);
   std::string id;
   std::string name;
-  request.flags.add("id", &id, "Select by ID or unique ID prefix.")
+  ctx.flags.add("id", &id, "Select by ID or unique ID prefix.")
       .add("name", &name, "Select by name.");
-  if (const auto done = request.read(args))
+  if (const auto done = request.parse())
     return *done;
   if (id.empty() && name.empty())
-    return request.misused("Must specify the -id or -name parameters");
+    return ctx.fail("Must specify the -id or -name parameters");
   const auto which = request.id_of(is_policy ? policy_kind : role_kind, id, name);
   if (!which)
-    return failed_request(with, fmt::format("Error determining {} ID", kind), which.error());
+    return failed_request(ctx, fmt::format("Error determining {} ID", kind), which.error());
   const auto gone =
-      request.client.expect("DELETE", fmt::format("/v1/acl/{}/{}", kind, escape(*which, false)));
+      ctx.client.expect("DELETE", fmt::format("/v1/acl/{}/{}", kind, escape(*which, false)));
   if (!gone)
-    return failed_request(with, fmt::format("Error deleting {} \"{}\"", kind, *which),
-                          gone.error());
-  with.out(fmt::format("{} \"{}\" deleted successfully\n", is_policy ? "Policy" : "Role", *which));
+    return failed_request(ctx, fmt::format("Error deleting {} \"{}\"", kind, *which), gone.error());
+  ctx.out(fmt::format("{} \"{}\" deleted successfully\n", is_policy ? "Policy" : "Role", *which));
   return 0;
 }
 

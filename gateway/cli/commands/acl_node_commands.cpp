@@ -4,6 +4,7 @@
 
 #include <fmt/format.h>
 
+#include "gateway/cli/command_context.hpp"
 #include "gateway/cli/commands/acl_parts.hpp"
 #include "gateway/cli/table.hpp"
 
@@ -20,63 +21,61 @@ std::string show_tokenless(const json::object& row) {
   return fmt::format("Tokenless agents are {}\n", bool_at(row, "Allowed") ? "allowed" : "denied");
 }
 
-int read_tokenless(const command& self, const texts& args, const terminal& with) {
-  acl_request request(self, with);
-  if (const auto done = request.read(args))
+int read_tokenless(command_context& ctx) {
+  acl_request request(ctx);
+  if (const auto done = request.parse())
     return *done;
   return request.send("GET", tokenless_path, {}, "Error reading the setting", show_tokenless);
 }
 
 template <bool allowed>
-int set_tokenless(const command& self, const texts& args, const terminal& with) {
-  acl_request request(self, with);
-  if (const auto done = request.read(args))
+int set_tokenless(command_context& ctx) {
+  acl_request request(ctx);
+  if (const auto done = request.parse())
     return *done;
-  if (!request.flags.rest().empty())
-    return wrong_words(self, request.flags,
-                       "Error: the setting is for the whole datacenter and takes no arguments",
-                       with);
+  if (!ctx.flags.rest().empty())
+    return ctx.usage_error("Error: the setting is for the whole datacenter and takes no arguments");
   const auto body = json::serialize(json::object{{"Allowed", allowed}});
-  if (const auto response = request.client.expect("PUT", tokenless_path, {}, body); !response)
-    return failed_request(with, "Error changing the setting", response.error());
+  if (const auto response = ctx.client.expect("PUT", tokenless_path, {}, body); !response)
+    return failed_request(ctx, "Error changing the setting", response.error());
   return request.show(body, show_tokenless);
 }
 
 template <bool revoked>
-int set_revoked(const command& self, const texts& args, const terminal& with) {
-  acl_request request(self, with);
-  if (const auto done = request.read(args))
+int set_revoked(command_context& ctx) {
+  acl_request request(ctx);
+  if (const auto done = request.parse())
     return *done;
-  const auto& words = request.flags.rest();
+  const auto& words = ctx.flags.rest();
   if (words.size() != 1 || words.front().empty())
-    return wrong_words(self, request.flags, "Error: exactly one node name is required", with);
+    return ctx.usage_error("Error: exactly one node name is required");
   const auto& node = words.front();
-  const auto response = request.client.expect(
+  const auto response = ctx.client.expect(
       revoked ? "PUT" : "DELETE", fmt::format("{}/{}", revoked_nodes_path, escape(node, false)));
   if (!response)
-    return failed_request(with, revoked ? "Error revoking node" : "Error reinstating node",
+    return failed_request(ctx, revoked ? "Error revoking node" : "Error reinstating node",
                           response.error());
-  with.out(request.format == "json"
-               ? response->body + "\n"
-               : fmt::format("Node \"{}\" {}\n", node, revoked ? "revoked" : "reinstated"));
+  ctx.out(request.format == "json"
+              ? response->body + "\n"
+              : fmt::format("Node \"{}\" {}\n", node, revoked ? "revoked" : "reinstated"));
   if (revoked && !bool_at(object_of(response->body), "WasInCatalog"))
-    with.err(fmt::format("Warning: node \"{}\" was not in the catalog; check the name\n", node));
+    ctx.err(fmt::format("Warning: node \"{}\" was not in the catalog; check the name\n", node));
   return 0;
 }
 
-int list_revoked(const command& self, const texts& args, const terminal& with) {
-  acl_request request(self, with);
-  if (const auto done = request.read(args))
+int list_revoked(command_context& ctx) {
+  acl_request request(ctx);
+  if (const auto done = request.parse())
     return *done;
-  const auto response = request.client.expect("GET", revoked_nodes_path);
+  const auto response = ctx.client.expect("GET", revoked_nodes_path);
   if (!response)
-    return failed_request(with, "Failed to retrieve the list", response.error());
+    return failed_request(ctx, "Failed to retrieve the list", response.error());
   std::vector<texts> rows{texts{"Node", "Revoked"}};
   for (const auto& each : elements(response->body)) {
     if (const auto* row = each.if_object())
       rows.push_back({text_at(*row, "Node"), text_at(*row, "RevokeTime")});
   }
-  with.out(request.format == "json" ? response->body + "\n" : table(rows));
+  ctx.out(request.format == "json" ? response->body + "\n" : table(rows));
   return 0;
 }
 

@@ -49,12 +49,11 @@ messages::result<std::string> id_with_prefix(const api_client& client, const acl
 
 }  // namespace
 
-std::optional<int> acl_request::read(const texts& args) {
-  client.add_flags(flags);
-  if (const auto done = read_flags(self_, flags, args, with_))
+std::optional<int> acl_request::parse() {
+  if (const auto done = ctx_.parse())
     return done;
   if (format != "pretty" && format != "json")
-    return misused(fmt::format("Unknown format \"{}\": use pretty or json", format));
+    return ctx_.fail(fmt::format("Unknown format \"{}\": use pretty or json", format));
   return std::nullopt;
 }
 
@@ -65,19 +64,19 @@ messages::result<std::string> acl_request::id_of(const acl_kind& kind, const std
   if (auto known = built_in_id(kind, id); !known.empty())
     return known;
   if (!id.empty())
-    return id_with_prefix(client, kind, id);
+    return id_with_prefix(ctx_.client, kind, id);
   if (name.empty())
     return messages::failure{messages::errc::bad_request,
                              fmt::format("the {} ID is empty", kind.name)};
   const auto found =
-      client.expect("GET", fmt::format("/v1/acl/{}/name/{}", kind.name, escape(name, true)));
+      ctx_.client.expect("GET", fmt::format("/v1/acl/{}/name/{}", kind.name, escape(name, true)));
   if (!found)
     return found.error();
   return text_at(object_of(found->body), "ID");
 }
 
 messages::result<json::object> acl_request::present(const std::string& path) const {
-  const auto found = client.expect("GET", path);
+  const auto found = ctx_.client.expect("GET", path);
   if (!found)
     return found.error();
   auto row = object_of(found->body);
@@ -100,9 +99,9 @@ int acl_request::show(const std::string& body, show_row how) const {
       out += show_acl_meta(each.as_object());
     warnings += show_rule_warnings(each.as_object());
   }
-  with_.out(format == "json" ? body + "\n" : out);
+  ctx_.out(format == "json" ? body + "\n" : out);
   if (!warnings.empty())
-    with_.err(warnings);
+    ctx_.err(warnings);
   return 0;
 }
 

@@ -11,6 +11,7 @@
 
 #include "gateway/cli/api_client.hpp"
 #include "gateway/cli/command.hpp"
+#include "gateway/cli/command_context.hpp"
 #include "gateway/cli/commands/acl_format.hpp"
 #include "gateway/cli/json_text.hpp"
 
@@ -35,23 +36,21 @@ class acl_request {
   // For commands that print no object.
   static constexpr const char* format_unused = "Accepted for compatibility; has no effect.";
 
-  acl_request(const command& self, const terminal& with,
-              const char* format_help = "Output format: pretty or json.")
-      : self_(self), with_(with) {
-    flags.add("format", &format, format_help);
+  explicit acl_request(command_context& ctx,
+                       const char* format_help = "Output format: pretty or json.")
+      : ctx_(ctx) {
+    ctx_.flags.add("format", &format, format_help);
   }
 
   // For commands that show rows.
-  void add_meta() { flags.add("meta", &with_meta, "Also show the hash and the Raft indexes."); }
-  std::optional<int> read(const texts& args);
-  int misused(const std::string& why) const {
-    with_.err(why + "\n");
-    return 1;
+  void add_meta() {
+    ctx_.flags.add("meta", &with_meta, "Also show the hash and the Raft indexes.");
   }
+  std::optional<int> parse();
   int send(const std::string& method, const std::string& path, const std::string& body,
            const std::string& doing, show_row how) const {
-    const auto answer = client.expect(method, path, {}, body);
-    return answer ? show(answer->body, how) : failed_request(with_, doing, answer.error());
+    const auto answer = ctx_.client.expect(method, path, {}, body);
+    return answer ? show(answer->body, how) : failed_request(ctx_, doing, answer.error());
   }
   // Whatever is answered: as text for people, or as it came.
   int show(const std::string& body, show_row how) const;
@@ -62,21 +61,18 @@ class acl_request {
   messages::result<std::string> id_of(const acl_kind& kind, const std::string& id,
                                       const std::string& name = {}) const;
 
-  api_client client;
-  messages::go_flags flags;
   std::string format = "pretty";
   bool with_meta = false;  // its hash and indexes, too
 
  private:
-  const command& self_;
-  const terminal& with_;
+  command_context& ctx_;
 };
 
 template <const char* const* path, show_row how>
-int list_all(const command& self, const texts& args, const terminal& with) {
-  acl_request request(self, with);
+int list_all(command_context& ctx) {
+  acl_request request(ctx);
   request.add_meta();
-  if (const auto done = request.read(args))
+  if (const auto done = request.parse())
     return *done;
   return request.send("GET", *path, {}, "Failed to retrieve the list", how);
 }

@@ -3,6 +3,7 @@
 
 #include <fmt/format.h>
 
+#include "gateway/cli/command_context.hpp"
 #include "gateway/cli/commands/acl_links.hpp"
 
 namespace troupe::gateway::cli {
@@ -29,46 +30,46 @@ std::string show_template_names(const json::object& all) {
   return out;
 }
 
-int list_policy_templates(const command& self, const texts& args, const terminal& with) {
-  acl_request request(self, with);
-  if (const auto done = request.read(args))
+int list_policy_templates(command_context& ctx) {
+  acl_request request(ctx);
+  if (const auto done = request.parse())
     return *done;
   return request.send("GET", "/v1/acl/templated-policies", {},
                       "Failed to list the templated policies", show_template_names);
 }
 
-int read_policy_template(const command& self, const texts& args, const terminal& with) {
-  acl_request request(self, with);
+int read_policy_template(command_context& ctx) {
+  acl_request request(ctx);
   std::string name;
   bool with_schema = false;
-  request.flags.add("name", &name, "Name of the templated policy, such as builtin/service.")
+  ctx.flags.add("name", &name, "Name of the templated policy, such as builtin/service.")
       .add("meta", &with_schema, "Also show the JSON schema of the template's variables.");
-  if (const auto done = request.read(args))
+  if (const auto done = request.parse())
     return *done;
   if (name.empty())
-    return request.misused("Must specify the -name parameter");
+    return ctx.fail("Must specify the -name parameter");
   return request.send("GET", "/v1/acl/templated-policy/name/" + escape(name, true), {},
                       "Error reading templated policy",
                       with_schema ? show_template_and_schema : show_policy_template);
 }
 
-int preview_policy_template(const command& self, const texts& args, const terminal& with) {
-  acl_request request(self, with);
+int preview_policy_template(command_context& ctx) {
+  acl_request request(ctx);
   template_flags given;
   texts variables;
-  request.flags.add("name", &given.names, "Name of the templated policy, such as builtin/service.")
+  ctx.flags.add("name", &given.names, "Name of the templated policy, such as builtin/service.")
       .add("var", &variables, "Template variable, such as name:web.")
       .add("file", &given.files,
            "HCL or JSON file with one TemplatedPolicy block, instead of -name and -var.");
-  if (const auto done = request.read(args))
+  if (const auto done = request.parse())
     return *done;
   if (!given.any())
-    return request.misused("Cannot preview a templated policy without specifying -name or -file");
+    return ctx.fail("Cannot preview a templated policy without specifying -name or -file");
   const auto all = given.load(variables);
   if (!all)
-    return failed_request(with, "Error", all.error());
+    return failed_request(ctx, "Error", all.error());
   if (all->size() != 1)
-    return request.misused(fmt::format("Expected one templated policy, got {}", all->size()));
+    return ctx.fail(fmt::format("Expected one templated policy, got {}", all->size()));
   const auto& policy = all->front();
   return request.send(
       "POST", "/v1/acl/templated-policy/preview/" + escape(text_at(policy, "TemplateName"), true),

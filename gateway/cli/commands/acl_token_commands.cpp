@@ -6,6 +6,7 @@
 
 #include <fmt/format.h>
 
+#include "gateway/cli/command_context.hpp"
 #include "gateway/cli/commands/acl_links.hpp"
 #include "messages/text/uuid.hpp"
 
@@ -15,20 +16,20 @@ namespace json = boost::json;
 
 namespace {
 
-int bootstrap(const command& self, const texts& args, const terminal& with) {
-  acl_request request(self, with);
-  if (const auto done = request.read(args))
+int bootstrap(command_context& ctx) {
+  acl_request request(ctx);
+  if (const auto done = request.parse())
     return *done;
-  const auto& words = request.flags.rest();
+  const auto& words = ctx.flags.rest();
   std::string body;
   if (!words.empty()) {
     // Consul takes a file name without the @.
     std::error_code ignored;
     const bool is_file = words.front() != "-" && !messages::is_uuid(words.front()) &&
                          std::filesystem::exists(words.front(), ignored);
-    auto secret = text_argument((is_file ? "@" : "") + words.front(), with);
+    auto secret = text_argument((is_file ? "@" : "") + words.front(), ctx);
     if (!secret)
-      return request.misused("Error reading secret: " + secret.error().detail);
+      return ctx.fail("Error reading secret: " + secret.error().detail);
     secret->erase(secret->find_last_not_of(" \t\r\n") + 1);
     body = json::serialize(json::object{{"BootstrapSecret", *secret}});
   }
@@ -81,8 +82,8 @@ struct merge_flags {
   }
 };
 
-int create_token(const command& self, const texts& args, const terminal& with) {
-  acl_request request(self, with);
+int create_token(command_context& ctx) {
+  acl_request request(ctx);
   request.add_meta();
   links_given links;
   std::string accessor;
@@ -91,8 +92,7 @@ int create_token(const command& self, const texts& args, const terminal& with) {
   std::string name;
   std::string ttl;
   bool local = false;
-  request.flags
-      .add("accessor", &accessor, "Accessor ID for the token, a UUID. Default: a random UUID.")
+  ctx.flags.add("accessor", &accessor, "Accessor ID for the token, a UUID. Default: a random UUID.")
       .add("name", &name, "Name of the token.")
       .add("secret", &secret, "Secret ID for the token, a UUID. Default: a random UUID.")
       .add("description", &description, "Human-readable description.")
@@ -100,11 +100,11 @@ int create_token(const command& self, const texts& args, const terminal& with) {
            "Time until the token expires, such as 30m. Default: no expiration.")
       .add("local", &local,
            "Create a token that is valid only in this datacenter and is not replicated.");
-  links.add_flags(request.flags, true);
-  if (const auto done = request.read(args))
+  links.add_flags(ctx.flags, true);
+  if (const auto done = request.parse())
     return *done;
   if (!links.plain.any())
-    return request.misused(
+    return ctx.fail(
         "Cannot create a token without specifying -policy-name, -policy-id, -role-name, -role-id, "
         "-service-identity, -node-identity, -templated-policy, or -templated-policy-file at least "
         "once");
@@ -116,43 +116,43 @@ int create_token(const command& self, const texts& args, const terminal& with) {
       body[key] = *value;
   }
   if (auto applied = links.apply_to(body, request); !applied)
-    return failed_request(with, "Error", applied.error());
+    return failed_request(ctx, "Error", applied.error());
   return request.send("PUT", "/v1/acl/token", json::serialize(body), "Failed to create new token",
                       show_token);
 }
 
-int update_token(const command& self, const texts& args, const terminal& with) {
-  acl_request request(self, with);
+int update_token(command_context& ctx) {
+  acl_request request(ctx);
   request.add_meta();
   links_given links;
   std::string accessor;
   std::string name;
   std::optional<std::string> description;
-  add_accessor_flags(request.flags, accessor)
+  add_accessor_flags(ctx.flags, accessor)
       .add("name", &name, "New name of the token.")
       .add("description", &description, "Human-readable description.");
-  links.add_flags(request.flags, true);
-  links.appended.add_flags(request.flags, true, "append-");
-  links.replacing.add_flags(request.flags, "replace-");
+  links.add_flags(ctx.flags, true);
+  links.appended.add_flags(ctx.flags, true, "append-");
+  links.replacing.add_flags(ctx.flags, "replace-");
   merge_flags merge;
-  merge.add_flags(request.flags);
-  if (const auto done = request.read(args))
+  merge.add_flags(ctx.flags);
+  if (const auto done = request.parse())
     return *done;
   if (accessor.empty())
-    return request.misused("Cannot update a token without specifying the -accessor-id parameter");
+    return ctx.fail("Cannot update a token without specifying the -accessor-id parameter");
   const auto id = request.id_of(token_kind, accessor);
   if (!id)
-    return failed_request(with, "Error determining token ID", id.error());
+    return failed_request(ctx, "Error determining token ID", id.error());
   const auto path = "/v1/acl/token/" + escape(*id, false);
   auto present = request.present(path);
   if (!present)
-    return failed_request(with, "Error when retrieving current token", present.error());
+    return failed_request(ctx, "Error when retrieving current token", present.error());
   auto& body = *present;
   for (const auto* kept_by_servers : {"CreateTime", "Name", "AuthMethod"})
     body.erase(kept_by_servers);
   merge.drop_replaced(body, links.plain);
   if (auto applied = links.apply_to(body, request); !applied)
-    return failed_request(with, "Error", applied.error());
+    return failed_request(ctx, "Error", applied.error());
   if (!name.empty())
     body["Name"] = name;
   if (description)
@@ -160,84 +160,83 @@ int update_token(const command& self, const texts& args, const terminal& with) {
   return request.send("PUT", path, json::serialize(body), "Failed to update token", show_token);
 }
 
-int read_token(const command& self, const texts& args, const terminal& with) {
-  acl_request request(self, with);
+int read_token(command_context& ctx) {
+  acl_request request(ctx);
   request.add_meta();
   std::string accessor;
   bool own = false;
   bool expanded = false;
-  add_accessor_flags(request.flags, accessor)
+  add_accessor_flags(ctx.flags, accessor)
       .add("expanded", &expanded,
            "Also show the rules of the token's policies, roles and identities.")
       .add("self", &own, "Show the token that authenticates this request.");
-  if (const auto done = request.read(args))
+  if (const auto done = request.parse())
     return *done;
   if (accessor.empty() && !own)
-    return request.misused("Must specify the -accessor-id parameter");
+    return ctx.fail("Must specify the -accessor-id parameter");
   const auto id = own ? messages::result<std::string>("self") : request.id_of(token_kind, accessor);
   if (!id)
-    return failed_request(with, "Error determining token ID", id.error());
+    return failed_request(ctx, "Error determining token ID", id.error());
   api_client::parameters query;
   if (expanded)
     query.emplace_back("expanded", "true");
   const auto response =
-      request.client.expect("GET", "/v1/acl/token/" + escape(*id, false), std::move(query));
+      ctx.client.expect("GET", "/v1/acl/token/" + escape(*id, false), std::move(query));
   if (!response)
-    return failed_request(with, "Error reading token", response.error());
+    return failed_request(ctx, "Error reading token", response.error());
   return request.show(response->body, expanded ? show_expanded_token : show_token);
 }
 
-int clone_token(const command& self, const texts& args, const terminal& with) {
-  acl_request request(self, with);
+int clone_token(command_context& ctx) {
+  acl_request request(ctx);
   std::string accessor;
   std::string description;
-  add_accessor_flags(request.flags, accessor)
+  add_accessor_flags(ctx.flags, accessor)
       .add("description", &description, "Description of the new token.");
-  if (const auto done = request.read(args))
+  if (const auto done = request.parse())
     return *done;
   if (accessor.empty())
-    return request.misused("Cannot clone a token without specifying the -accessor-id parameter");
+    return ctx.fail("Cannot clone a token without specifying the -accessor-id parameter");
   const auto id = request.id_of(token_kind, accessor);
   if (!id)
-    return failed_request(with, "Error determining token ID", id.error());
+    return failed_request(ctx, "Error determining token ID", id.error());
   return request.send("PUT", "/v1/acl/token/" + escape(*id, false) + "/clone",
                       json::serialize(json::object{{"Description", description}}),
                       "Error cloning token", show_token);
 }
 
-int delete_token(const command& self, const texts& args, const terminal& with) {
-  acl_request request(self, with, acl_request::format_unused);
+int delete_token(command_context& ctx) {
+  acl_request request(ctx, acl_request::format_unused);
   std::string accessor;
-  add_accessor_flags(request.flags, accessor);
-  if (const auto done = request.read(args))
+  add_accessor_flags(ctx.flags, accessor);
+  if (const auto done = request.parse())
     return *done;
   if (accessor.empty())
-    return request.misused("Must specify the -accessor-id parameter");
+    return ctx.fail("Must specify the -accessor-id parameter");
   const auto id = request.id_of(token_kind, accessor);
   if (!id)
-    return failed_request(with, "Error determining token ID", id.error());
-  const auto gone = request.client.expect("DELETE", "/v1/acl/token/" + escape(*id, false));
+    return failed_request(ctx, "Error determining token ID", id.error());
+  const auto gone = ctx.client.expect("DELETE", "/v1/acl/token/" + escape(*id, false));
   if (!gone)
-    return failed_request(with, fmt::format("Error deleting token \"{}\"", *id), gone.error());
-  with.out(fmt::format("Token \"{}\" deleted successfully\n", *id));
+    return failed_request(ctx, fmt::format("Error deleting token \"{}\"", *id), gone.error());
+  ctx.out(fmt::format("Token \"{}\" deleted successfully\n", *id));
   return 0;
 }
 
 constexpr const char* all_tokens = token_kind.list_path;
 
-int set_agent_token(const command& self, const texts& args, const terminal& with) {
-  acl_request request(self, with, acl_request::format_unused);
-  if (const auto done = request.read(args))
+int set_agent_token(command_context& ctx) {
+  acl_request request(ctx, acl_request::format_unused);
+  if (const auto done = request.parse())
     return *done;
-  const auto& words = request.flags.rest();
+  const auto& words = ctx.flags.rest();
   if (words.size() != 2)
-    return wrong_words(self, request.flags, "Error: a token type and a token secret are required",
-                       with);
-  const auto set = request.client.expect("PUT", "/v1/agent/token/" + escape(words[0], false), {},
-                                         json::serialize(json::object{{"Token", words[1]}}));
+    return ctx.usage_error("Error: a token type and a token secret are required");
+  const auto set = ctx.client.expect("PUT", "/v1/agent/token/" + escape(words[0], false), {},
+                                     json::serialize(json::object{{"Token", words[1]}}));
   if (!set)
-    return failed_request(with, "Failed to set ACL token", set.error());
-  with.out(fmt::format("ACL token \"{}\" set successfully\n", words[0]));
+    return failed_request(ctx, "Failed to set ACL token", set.error());
+  ctx.out(fmt::format("ACL token \"{}\" set successfully\n", words[0]));
   return 0;
 }
 

@@ -5,6 +5,7 @@
 
 #include <fmt/format.h>
 
+#include "gateway/cli/command_context.hpp"
 #include "gateway/cli/commands/acl_parts.hpp"
 
 namespace troupe::gateway::cli {
@@ -14,25 +15,24 @@ namespace json = boost::json;
 namespace {
 
 // key:write app/db
-int why(const command& self, const texts& args, const terminal& with) {
-  acl_request request(self, with);
-  if (const auto done = request.read(args))
+int why(command_context& ctx) {
+  acl_request request(ctx);
+  if (const auto done = request.parse())
     return *done;
-  const auto& words = request.flags.rest();
+  const auto& words = ctx.flags.rest();
   const auto split = words.empty() ? std::string::npos : words[0].find(':');
   if (split == std::string::npos || words.size() > 2)
-    return wrong_words(self, request.flags,
-                       "Error: specify a permission and an optional name, such as key:write app/db",
-                       with);
+    return ctx.usage_error(
+        "Error: specify a permission and an optional name, such as key:write app/db");
   api_client::parameters query{{"resource", words[0].substr(0, split)},
                                {"access", words[0].substr(split + 1)}};
   if (words.size() == 2)
     query.emplace_back("name", words[1]);
-  const auto answer = request.client.expect("GET", "/v1/acl/why", std::move(query));
+  const auto answer = ctx.client.expect("GET", "/v1/acl/why", std::move(query));
   if (!answer)
-    return failed_request(with, "Error checking the token's permissions", answer.error());
+    return failed_request(ctx, "Error checking the token's permissions", answer.error());
   if (request.format == "json") {
-    with.out(answer->body + "\n");
+    ctx.out(answer->body + "\n");
     return 0;
   }
   const auto said = object_of(answer->body);
@@ -45,7 +45,7 @@ int why(const command& self, const texts& args, const terminal& with) {
              : fmt::format("  Decided by: {}\n  In policy:  {}\n", rule, text_at(said, "Policy"));
   if (const auto missing = text_at(said, "ToAdd"); !missing.empty())
     out += fmt::format("  To allow it: {}\n", missing);
-  with.out(out);
+  ctx.out(out);
   return may ? 0 : 1;
 }
 
@@ -59,27 +59,27 @@ std::string show_refusal(const json::object& row) {
       agent.empty() ? "" : "  (tokenless agent " + agent + "), last " + text_at(row, "Last"));
 }
 
-int refused(const command& self, const texts& args, const terminal& with) {
-  acl_request request(self, with);
-  if (const auto done = request.read(args))
+int refused(command_context& ctx) {
+  acl_request request(ctx);
+  if (const auto done = request.parse())
     return *done;
   json::array all;
   for (const auto* path : {"/v1/acl/refusals", "/v1/agent/acl-refusals"}) {
-    const auto answer = request.client.expect("GET", path);
+    const auto answer = ctx.client.expect("GET", path);
     if (!answer)
-      return failed_request(with, "Failed to retrieve the list", answer.error());
+      return failed_request(ctx, "Failed to retrieve the list", answer.error());
     for (auto& each : elements(answer->body))
       all.push_back(std::move(each));
   }
   if (request.format == "json") {
-    with.out(json::serialize(all) + "\n");
+    ctx.out(json::serialize(all) + "\n");
     return 0;
   }
   std::string out =
       fmt::format("{:<36}  {:<20}  {:<6}  {}\n", "Token", "Permission", "Times", "On");
   for (const auto& each : all)
     out += show_refusal(each.as_object());
-  with.out(out);
+  ctx.out(out);
   return 0;
 }
 

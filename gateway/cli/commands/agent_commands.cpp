@@ -7,7 +7,7 @@
 #include <re2/re2.h>
 
 #include "gateway/cli/api_client.hpp"
-#include "gateway/cli/command.hpp"
+#include "gateway/cli/command_context.hpp"
 #include "gateway/cli/json_text.hpp"
 #include "gateway/cli/output_format.hpp"
 #include "gateway/cli/table.hpp"
@@ -71,64 +71,56 @@ boost::json::array list_of(const members_by_name& members) {
   return all;
 }
 
-int members(const command& self, const std::vector<std::string>& args, const terminal& with) {
+int members(command_context& ctx) {
   bool detailed = false;
   bool wan = false;
   std::string filter;
   std::string segment;
   std::string status = ".*";
-  output_format format;
-  api_client client;
-  messages::go_flags flags;
-  format.add_flag(flags);
-  flags.add("detailed", &detailed, "Show each member's tags.")
+  ctx.add_format_flag();
+  ctx.flags.add("detailed", &detailed, "Show each member's tags.")
       .add("filter", &filter, "Filter expression to apply to the members.")
       .add("segment", &segment, "Not supported: network segments are a Consul Enterprise feature.")
       .add("status", &status,
            "Regular expression that the status (alive, leaving, left or failed) must match.")
       .add("wan", &wan, "List the WAN gossip pool: the servers of all federated datacenters.");
-  client.add_flags(flags);
-  if (const auto done = format.read_flags(self, flags, args, with))
+  if (const auto done = ctx.parse())
     return *done;
   const re2::RE2 status_pattern("^(" + status + ")$", re2::RE2::Quiet);
   if (!status_pattern.ok())
-    return failed_request(with, "Failed to compile status regexp",
+    return failed_request(ctx, "Failed to compile status regexp",
                           {messages::errc::bad_request, status_pattern.error()});
   api_client::parameters query{{"segment", segment.empty() ? "_all" : segment}};
   if (wan)
     query.emplace_back("wan", "1");
   if (!filter.empty())
     query.emplace_back("filter", filter);
-  const auto answer = client.expect("GET", "/v1/agent/members", query);
+  const auto answer = ctx.client.expect("GET", "/v1/agent/members", query);
   if (!answer)
-    return failed_request(with, "Error retrieving members", answer.error());
+    return failed_request(ctx, "Error retrieving members", answer.error());
   members_by_name found;
   for (const auto& each : elements(answer->body)) {
     const auto& member = each.as_object();
     if (re2::RE2::FullMatch(status_word(number_at(member, "Status")), status_pattern))
       found[text_at(member, "Name")] = member;
   }
-  if (format.is_json())
-    show_json(list_of(found), with);
+  if (ctx.is_json())
+    show_json(list_of(found), ctx);
   else if (!found.empty())
-    with.out(table_of(found, detailed));
+    ctx.out(table_of(found, detailed));
   return found.empty() ? no_member_matched : 0;
 }
 
-int info(const command& self, const std::vector<std::string>& args, const terminal& with) {
-  output_format format;
-  api_client client;
-  messages::go_flags flags;
-  format.add_flag(flags);
-  client.add_flags(flags);
-  if (const auto done = format.read_flags(self, flags, args, with))
+int info(command_context& ctx) {
+  ctx.add_format_flag();
+  if (const auto done = ctx.parse())
     return *done;
-  const auto answer = client.expect("GET", "/v1/agent/self");
+  const auto answer = ctx.client.expect("GET", "/v1/agent/self");
   if (!answer)
-    return failed_request(with, "Error querying agent", answer.error());
+    return failed_request(ctx, "Error querying agent", answer.error());
   const auto stats = object_at(object_of(answer->body), "Stats");
-  if (format.is_json()) {
-    show_json(stats, with);
+  if (ctx.is_json()) {
+    show_json(stats, ctx);
     return 0;
   }
   std::map<std::string, std::map<std::string, std::string>> sorted;
@@ -140,89 +132,75 @@ int info(const command& self, const std::vector<std::string>& args, const termin
           text_at(values, {pair.key().data(), pair.key().size()});
   }
   for (const auto& [name, values] : sorted) {
-    with.out(name + ":\n");
+    ctx.out(name + ":\n");
     for (const auto& [key, value] : values)
-      with.out(fmt::format("\t{} = {}\n", key, value));
+      ctx.out(fmt::format("\t{} = {}\n", key, value));
   }
   return 0;
 }
 
-int leave(const command& self, const std::vector<std::string>& args, const terminal& with) {
-  api_client client;
-  messages::go_flags flags;
-  client.add_flags(flags);
-  if (const auto done = read_flags(self, flags, args, with))
+int leave(command_context& ctx) {
+  if (const auto done = ctx.parse())
     return *done;
-  if (!flags.rest().empty()) {
-    with.err("Too many arguments (expected 0)\n");
-    return 1;
-  }
-  const auto answer = client.expect("PUT", "/v1/agent/leave");
+  if (!ctx.flags.rest().empty())
+    return ctx.fail("Too many arguments (expected 0)");
+  const auto answer = ctx.client.expect("PUT", "/v1/agent/leave");
   if (!answer)
-    return failed_request(with, "Error leaving", answer.error());
-  with.out("Graceful leave complete\n");
+    return failed_request(ctx, "Error leaving", answer.error());
+  ctx.out("Graceful leave complete\n");
   return 0;
 }
 
-int reload(const command& self, const std::vector<std::string>& args, const terminal& with) {
-  api_client client;
-  messages::go_flags flags;
-  client.add_flags(flags);
-  if (const auto done = read_flags(self, flags, args, with))
+int reload(command_context& ctx) {
+  if (const auto done = ctx.parse())
     return *done;
-  const auto answer = client.expect("PUT", "/v1/agent/reload");
+  const auto answer = ctx.client.expect("PUT", "/v1/agent/reload");
   if (!answer)
-    return failed_request(with, "Error reloading", answer.error());
-  with.out("Configuration reload triggered\n");
+    return failed_request(ctx, "Error reloading", answer.error());
+  ctx.out("Configuration reload triggered\n");
   if (!answer->restart_required.empty())
-    with.err("These settings require a restart to take effect: " + answer->restart_required + "\n");
+    ctx.err("These settings require a restart to take effect: " + answer->restart_required + "\n");
   if (!answer->new_warnings.empty())
-    with.err("New configuration warnings: " + answer->new_warnings + ". See the agent's log.\n");
+    ctx.err("New configuration warnings: " + answer->new_warnings + ". See the agent's log.\n");
   return 0;
 }
 
 // Lines until the user ends it, which is no failure; or until the agent does.
-int monitor(const command& self, const std::vector<std::string>& args, const terminal& with) {
+int monitor(command_context& ctx) {
   std::string level = "INFO";
   bool json = false;
-  api_client client;
-  messages::go_flags flags;
-  flags.add("log-json", &json, "Print one JSON object per line.")
+  ctx.flags.add("log-json", &json, "Print one JSON object per line.")
       .add("log-level", &level, "Minimum log level: trace, debug, info, warn or error.");
-  client.add_flags(flags);
-  if (const auto done = read_flags(self, flags, args, with))
+  if (const auto done = ctx.parse())
     return *done;
   api_client::parameters query{{"loglevel", level}};
   if (json)
     query.emplace_back("logjson", "true");
   std::signal(SIGINT, [](int) { std::_Exit(0); });
-  const auto ended = client.follow("/v1/agent/monitor", query, with.out);
+  const auto ended = ctx.client.follow("/v1/agent/monitor", query, ctx.out);
   std::signal(SIGINT, SIG_DFL);
   if (!ended)
-    return failed_request(with, "Error starting monitor", ended.error());
-  with.err("\nThe agent closed the log stream: it has stopped or crashed.\n");
+    return failed_request(ctx, "Error starting monitor", ended.error());
+  ctx.err("\nThe agent closed the log stream: it has stopped or crashed.\n");
   return 1;
 }
 
-int version(const command& self, const std::vector<std::string>& args, const terminal& with) {
+int version(command_context& ctx) {
   std::string format = "pretty";
-  messages::go_flags flags;
-  flags.add("format", &format, "Output format: pretty or json.");
-  if (const auto done = read_flags(self, flags, args, with))
+  ctx.flags.add("format", &format, "Output format: pretty or json.");
+  if (const auto done = ctx.parse_without_client())
     return *done;
   if (format == "json") {
-    with.out(
+    ctx.out(
         fmt::format("{{\n    \"Version\": \"{}\",\n    \"Revision\": \"troupe-{}\",\n"
                     "    \"Prerelease\": \"\",\n    \"RPC\": {{\n        \"Default\": 2,\n"
                     "        \"Min\": 2,\n        \"Max\": 3\n    }}\n}}\n",
                     messages::consul_version, messages::troupe_version));
     return 0;
   }
-  if (format != "pretty") {
-    with.err(fmt::format("Invalid format value: {}\n", format));
-    return 1;
-  }
-  with.out(
+  if (format != "pretty")
+    return ctx.fail(fmt::format("Invalid format value: {}", format));
+  ctx.out(
       fmt::format("Consul v{}\nRevision troupe-{}\n"
                   "Protocol 2 spoken by default, understands 2 to 3\n",
                   messages::consul_version, messages::troupe_version));

@@ -1,8 +1,7 @@
 // connect ca get-config, connect ca set-config: the authority that signs services' certificates.
 #include <string>
 
-#include "gateway/cli/api_client.hpp"
-#include "gateway/cli/command.hpp"
+#include "gateway/cli/command_context.hpp"
 #include "gateway/cli/json_text.hpp"
 #include "messages/hcl/parse_options.hpp"
 
@@ -12,53 +11,44 @@ namespace {
 
 constexpr auto authority_path = "/v1/connect/ca/configuration";
 
-int show_authority(const command& self, const std::vector<std::string>& args,
-                   const terminal& with) {
-  api_client client;
-  messages::go_flags flags;
-  client.add_flags(flags);
-  if (const auto done = read_flags(self, flags, args, with))
+int show_authority(command_context& ctx) {
+  if (const auto done = ctx.parse())
     return *done;
-  const auto answer = client.expect("GET", authority_path);
+  const auto answer = ctx.client.expect("GET", authority_path);
   if (!answer)
-    return failed_request(with, "Error querying CA configuration", answer.error());
-  with.out(indented_json(answer->body, "\t") + "\n");
+    return failed_request(ctx, "Error querying CA configuration", answer.error());
+  ctx.out(indented_json(answer->body, "\t") + "\n");
   return 0;
 }
 
-int set_authority(const command& self, const std::vector<std::string>& args, const terminal& with) {
+int set_authority(command_context& ctx) {
   std::string file;
   bool force = false;
-  api_client client;
-  messages::go_flags flags;
-  flags
+  ctx.flags
       .add("config-file", &file,
            "JSON file with the CA configuration, or - for standard input. Required.")
       .add("force-without-cross-signing", &force,
            "Rotate the root even if the current root cannot cross-sign the new one. Connections "
            "can fail until all leaf certificates are renewed.");
-  client.add_flags(flags);
-  if (const auto done = read_flags(self, flags, args, with))
+  if (const auto done = ctx.parse())
     return *done;
   if (file.empty())
-    return wrong_words(self, flags, "The -config-file flag is required", with);
-  const auto text = text_argument(file == "-" ? file : "@" + file, with);
+    return ctx.usage_error("The -config-file flag is required");
+  const auto text = text_argument(file == "-" ? file : "@" + file, ctx);
   if (!text)
-    return failed_request(with, "Error reading config file", text.error());
+    return failed_request(ctx, "Error reading config file", text.error());
   const auto document = messages::hcl::json_document(*text, 2);
   if (!document)
-    return failed_request(with, "Error parsing config file: " + file, document.error());
+    return failed_request(ctx, "Error parsing config file: " + file, document.error());
   auto wanted = object_of(*document);
-  if (wanted.empty()) {
-    with.err("Error parsing config file: " + file + " holds no JSON object\n");
-    return 1;
-  }
+  if (wanted.empty())
+    return ctx.fail("Error parsing config file: " + file + " holds no JSON object");
   if (force)
     wanted["ForceWithoutCrossSigning"] = true;
-  const auto answer = client.expect("PUT", authority_path, {}, boost::json::serialize(wanted));
+  const auto answer = ctx.client.expect("PUT", authority_path, {}, boost::json::serialize(wanted));
   if (!answer)
-    return failed_request(with, "Error setting CA configuration", answer.error());
-  with.out("Configuration updated!\n");
+    return failed_request(ctx, "Error setting CA configuration", answer.error());
+  ctx.out("Configuration updated!\n");
   return 0;
 }
 

@@ -5,7 +5,7 @@
 #include <fmt/format.h>
 
 #include "gateway/cli/api_client.hpp"
-#include "gateway/cli/command.hpp"
+#include "gateway/cli/command_context.hpp"
 #include "gateway/cli/json_text.hpp"
 #include "gateway/cli/lookup_flags.hpp"
 #include "gateway/cli/output_format.hpp"
@@ -23,23 +23,19 @@ std::string text_of(const boost::json::value& value) {
   return {value.as_string().data(), value.as_string().size()};
 }
 
-int datacenters(const command& self, const std::vector<std::string>& args, const terminal& with) {
-  output_format format;
-  api_client client;
-  messages::go_flags flags;
-  format.add_flag(flags);
-  client.add_flags(flags);
-  if (const auto done = format.read_flags(self, flags, args, with))
+int datacenters(command_context& ctx) {
+  ctx.add_format_flag();
+  if (const auto done = ctx.parse())
     return *done;
-  const auto answer = client.expect("GET", "/v1/catalog/datacenters");
+  const auto answer = ctx.client.expect("GET", "/v1/catalog/datacenters");
   if (!answer)
-    return failed_request(with, "Error listing datacenters", answer.error());
-  if (format.is_json()) {
-    show_json(answer->body, with);
+    return failed_request(ctx, "Error listing datacenters", answer.error());
+  if (ctx.is_json()) {
+    show_json(answer->body, ctx);
     return 0;
   }
   for (const auto& name : elements(answer->body))
-    with.out(text_of(name) + "\n");
+    ctx.out(text_of(name) + "\n");
   return 0;
 }
 
@@ -85,27 +81,23 @@ std::string nodes_of_instances(std::string_view body) {
   return boost::json::serialize(nodes);
 }
 
-int nodes(const command& self, const std::vector<std::string>& args, const terminal& with) {
+int nodes(command_context& ctx) {
   bool detailed = false;
   std::string filter;
   std::string near;
   std::string service;
   std::map<std::string, std::string> node_meta;
-  output_format format;
-  api_client client;
-  messages::go_flags flags;
-  format.add_flag(flags);
+  ctx.add_format_flag();
   lookup_flags lookup;
-  lookup.add_flags(flags);
-  flags.add("detailed", &detailed, "Also show full node IDs, tagged addresses and metadata.")
+  lookup.add_flags(ctx.flags);
+  ctx.flags.add("detailed", &detailed, "Also show full node IDs, tagged addresses and metadata.")
       .add("filter", &filter, "Filter expression to apply to the nodes.")
       .add("near", &near,
            "Sort by estimated round-trip time from this node; _agent means the agent's node.")
       .add("node-meta", &node_meta,
            "Include only nodes with this metadata, as key=value. Can be repeated.")
       .add("service", &service, "List only nodes that provide this service.");
-  client.add_flags(flags);
-  if (const auto done = format.read_flags(self, flags, args, with))
+  if (const auto done = ctx.parse())
     return *done;
   api_client::parameters query;
   if (!filter.empty())
@@ -116,12 +108,12 @@ int nodes(const command& self, const std::vector<std::string>& args, const termi
   lookup.add_to(query);
   const std::string path =
       service.empty() ? "/v1/catalog/nodes" : "/v1/catalog/service/" + escape(service, false);
-  const auto answer = client.expect("GET", path, query);
+  const auto answer = ctx.client.expect("GET", path, query);
   if (!answer)
-    return failed_request(with, "Error listing nodes", answer.error());
-  if (format.is_json()) {
-    show_json(service.empty() ? answer->body : nodes_of_instances(answer->body), with);
-    return report_gaps(*answer, with);
+    return failed_request(ctx, "Error listing nodes", answer.error());
+  if (ctx.is_json()) {
+    show_json(service.empty() ? answer->body : nodes_of_instances(answer->body), ctx);
+    return report_gaps(*answer, ctx);
   }
   std::vector<std::vector<std::string>> rows{{"Node", "ID", "Address", "DC"}};
   if (detailed)
@@ -133,11 +125,11 @@ int nodes(const command& self, const std::vector<std::string>& args, const termi
       rows.push_back(std::move(row));
   }
   if (rows.size() == 1) {
-    with.err("No nodes match the given query - try expanding your search.\n");
-    return report_gaps(*answer, with);
+    ctx.err("No nodes match the given query - try expanding your search.\n");
+    return report_gaps(*answer, ctx);
   }
-  with.out(table(rows));
-  return report_gaps(*answer, with);
+  ctx.out(table(rows));
+  return report_gaps(*answer, ctx);
 }
 
 using tags_by_service = std::map<std::string, std::set<std::string>>;
@@ -177,39 +169,35 @@ boost::json::object object_of_services(const tags_by_service& services) {
   return all;
 }
 
-int services(const command& self, const std::vector<std::string>& args, const terminal& with) {
+int services(command_context& ctx) {
   std::string node;
   bool tags = false;
   std::map<std::string, std::string> node_meta;
-  output_format format;
-  api_client client;
-  messages::go_flags flags;
-  format.add_flag(flags);
+  ctx.add_format_flag();
   lookup_flags lookup;
-  lookup.add_flags(flags);
-  flags.add("node", &node, "List only the services on this node.")
+  lookup.add_flags(ctx.flags);
+  ctx.flags.add("node", &node, "List only the services on this node.")
       .add("node-meta", &node_meta,
            "Include only nodes with this metadata, as key=value. Can be repeated.")
       .add("tags", &tags, "Also show each service's tags.");
-  client.add_flags(flags);
-  if (const auto done = format.read_flags(self, flags, args, with))
+  if (const auto done = ctx.parse())
     return *done;
   api_client::parameters query;
   add_node_meta(node_meta, query);
   lookup.add_to(query);
   const std::string path =
       node.empty() ? "/v1/catalog/services" : "/v1/catalog/node/" + escape(node, false);
-  const auto answer = client.expect("GET", path, query);
+  const auto answer = ctx.client.expect("GET", path, query);
   if (!answer)
-    return failed_request(with, "Error listing services", answer.error());
+    return failed_request(ctx, "Error listing services", answer.error());
   const auto found = node.empty() ? services_of_all(answer->body) : services_of_node(answer->body);
-  if (format.is_json()) {
-    show_json(object_of_services(found), with);
-    return report_gaps(*answer, with);
+  if (ctx.is_json()) {
+    show_json(object_of_services(found), ctx);
+    return report_gaps(*answer, ctx);
   }
   if (found.empty()) {
-    with.err("No services match the given query - try expanding your search.\n");
-    return report_gaps(*answer, with);
+    ctx.err("No services match the given query - try expanding your search.\n");
+    return report_gaps(*answer, ctx);
   }
   std::vector<std::vector<std::string>> rows;
   for (const auto& [name, its_tags] : found) {
@@ -217,8 +205,8 @@ int services(const command& self, const std::vector<std::string>& args, const te
     if (tags)
       rows.back().push_back(fmt::format("{}", fmt::join(its_tags, ",")));
   }
-  with.out(table(rows, tags_gap));
-  return report_gaps(*answer, with);
+  ctx.out(table(rows, tags_gap));
+  return report_gaps(*answer, ctx);
 }
 
 }  // namespace

@@ -7,7 +7,7 @@
 
 #include "actors/runtime/text_file.hpp"
 #include "gateway/cli/api_client.hpp"
-#include "gateway/cli/command.hpp"
+#include "gateway/cli/command_context.hpp"
 #include "gateway/cli/commands/intention_impact.hpp"
 #include "gateway/cli/commands/peer_names.hpp"
 #include "gateway/cli/commands/sidecar_impact.hpp"
@@ -43,11 +43,6 @@ struct entry_name {
 entry_name name_of(ConfigEntry entry) {
   config_entries::find_kind(entry)->normalize(entry);
   return {config_entries::kind_of(entry), config_entries::name_of(entry)};
-}
-
-int refuse(const terminal& with, std::string_view why) {
-  with.err(fmt::format("{}\n", why));
-  return 1;
 }
 
 // Only if nobody has written it since.
@@ -86,66 +81,57 @@ std::optional<ConfigEntry> entry_in(const std::string& file, const terminal& wit
   return std::nullopt;
 }
 
-int read_entry(const command& self, const std::vector<std::string>& args, const terminal& with) {
+int read_entry(command_context& ctx) {
   entry_name wanted;
-  api_client client;
-  messages::go_flags flags;
-  flags.add("kind", &wanted.kind, "Kind of the config entry, such as service-defaults.")
+  ctx.flags.add("kind", &wanted.kind, "Kind of the config entry, such as service-defaults.")
       .add("name", &wanted.name, "Name of the config entry.");
-  client.add_flags(flags);
-  if (const auto done = read_flags(self, flags, args, with))
+  if (const auto done = ctx.parse())
     return *done;
   if (wanted.kind.empty())
-    return refuse(with, "Must specify the -kind parameter");
+    return ctx.fail("Must specify the -kind parameter");
   if (wanted.name.empty())
-    return refuse(with, "Must specify the -name parameter");
-  const auto answer = client.expect("GET", wanted.path());
+    return ctx.fail("Must specify the -name parameter");
+  const auto answer = ctx.client.expect("GET", wanted.path());
   if (!answer)
-    return failed_request(with, "Error reading config entry " + wanted.text(), answer.error());
-  with.out(indented_json(answer->body, "    ") + "\n");
+    return failed_request(ctx, "Error reading config entry " + wanted.text(), answer.error());
+  ctx.out(indented_json(answer->body, "    ") + "\n");
   return 0;
 }
 
-int list_entries(const command& self, const std::vector<std::string>& args, const terminal& with) {
+int list_entries(command_context& ctx) {
   std::string kind;
   std::string filter;
-  api_client client;
-  messages::go_flags flags;
-  flags.add("kind", &kind, "Kind of the config entries to list. Required.")
+  ctx.flags.add("kind", &kind, "Kind of the config entries to list. Required.")
       .add("filter", &filter, "Filter expression to apply to the entries.");
-  client.add_flags(flags);
-  if (const auto done = read_flags(self, flags, args, with))
+  if (const auto done = ctx.parse())
     return *done;
   if (kind.empty())
-    return refuse(with, "Must specify the -kind parameter");
+    return ctx.fail("Must specify the -kind parameter");
   api_client::parameters query;
   if (!filter.empty())
     query.emplace_back("filter", filter);
-  const auto answer = client.expect("GET", "/v1/config/" + escape(kind, false), query);
+  const auto answer = ctx.client.expect("GET", "/v1/config/" + escape(kind, false), query);
   if (!answer)
-    return failed_request(with, fmt::format("Error listing config entries for kind \"{}\"", kind),
+    return failed_request(ctx, fmt::format("Error listing config entries for kind \"{}\"", kind),
                           answer.error());
   for (const auto& each : elements(answer->body)) {
     if (each.is_object())
-      with.out(text_at(each.get_object(), each.get_object().contains("Name") ? "Name" : "Kind") +
-               "\n");
+      ctx.out(text_at(each.get_object(), each.get_object().contains("Name") ? "Name" : "Kind") +
+              "\n");
   }
   return 0;
 }
 
-int write_entry(const command& self, const std::vector<std::string>& args, const terminal& with) {
+int write_entry(command_context& ctx) {
   cas_flags only;
-  api_client client;
-  messages::go_flags flags;
-  only.add_to(flags);
-  client.add_flags(flags);
-  if (const auto done = read_flags(self, flags, args, with))
+  only.add_to(ctx.flags);
+  if (const auto done = ctx.parse())
     return *done;
-  if (flags.rest().size() != 1)
-    return refuse(with,
-                  "Must provide exactly one positional argument to specify the config entry to "
-                  "write");
-  const auto entry = entry_in(flags.rest().front(), with);
+  if (ctx.flags.rest().size() != 1)
+    return ctx.fail(
+        "Must provide exactly one positional argument to specify the config entry to "
+        "write");
+  const auto entry = entry_in(ctx.flags.rest().front(), ctx);
   if (!entry)
     return 1;
   std::string body;
@@ -153,19 +139,19 @@ int write_entry(const command& self, const std::vector<std::string>& args, const
       *entry, [&](const auto& definition) { body = messages::to_json(definition); });
   const auto name = name_of(*entry).text();
   if (entry->has_service_intentions())
-    warn_of_cut_traffic(client, entry->service_intentions(), with);
-  warn_of_closed_sidecars(client, *entry, with);
-  const auto answer = client.expect("PUT", "/v1/config", only.query(), body);
+    warn_of_cut_traffic(ctx.client, entry->service_intentions(), ctx);
+  warn_of_closed_sidecars(ctx.client, *entry, ctx);
+  const auto answer = ctx.client.expect("PUT", "/v1/config", only.query(), body);
   if (!answer)
-    return failed_request(with, "Error writing config entry " + name, answer.error());
+    return failed_request(ctx, "Error writing config entry " + name, answer.error());
   if (!answer->body.starts_with("true"))
-    return refuse(with, "Config entry not updated: " + name);
-  with.out("Config entry written: " + name + "\n");
-  warn_of_unknown_peers(client, config_entries::peers_named_in(*entry), with);
+    return ctx.fail("Config entry not updated: " + name);
+  ctx.out("Config entry written: " + name + "\n");
+  warn_of_unknown_peers(ctx.client, config_entries::peers_named_in(*entry), ctx);
   for (const auto& each : entry->exported_services().services()) {
     if (config_entries::is_never_exported(each.name()))
-      with.err(fmt::format("Warning: the servers' own service \"{}\" is never exported.\n",
-                           each.name()));
+      ctx.err(fmt::format("Warning: the servers' own service \"{}\" is never exported.\n",
+                          each.name()));
   }
   return 0;
 }
@@ -188,24 +174,21 @@ std::string_view wrong_target(const std::string& file, const entry_name& given,
   return {};
 }
 
-int delete_entry(const command& self, const std::vector<std::string>& args, const terminal& with) {
+int delete_entry(command_context& ctx) {
   std::string file;
   entry_name doomed;
   cas_flags only;
-  api_client client;
-  messages::go_flags flags;
-  flags
+  ctx.flags
       .add("filename", &file, "File that contains the entry to delete, instead of -kind and -name.")
       .add("kind", &doomed.kind, "Kind of the config entry, such as service-defaults.")
       .add("name", &doomed.name, "Name of the config entry.");
-  only.add_to(flags);
-  client.add_flags(flags);
-  if (const auto done = read_flags(self, flags, args, with))
+  only.add_to(ctx.flags);
+  if (const auto done = ctx.parse())
     return *done;
   if (const auto why = wrong_target(file, doomed, only); !why.empty())
-    return refuse(with, why);
+    return ctx.fail(why);
   if (!file.empty()) {
-    const auto entry = entry_in(file, with);
+    const auto entry = entry_in(file, ctx);
     if (!entry)
       return 1;
     doomed = name_of(*entry);
@@ -213,20 +196,20 @@ int delete_entry(const command& self, const std::vector<std::string>& args, cons
   if (doomed.kind == "service-intentions") {
     messages::ServiceIntentions emptied;
     emptied.set_name(doomed.name);
-    warn_of_cut_traffic(client, emptied, with);
+    warn_of_cut_traffic(ctx.client, emptied, ctx);
   }
   ConfigEntry no_defaults;
   if (doomed.kind == "service-defaults")
     no_defaults.mutable_service_defaults()->set_name(doomed.name);
   else if (doomed.kind == "proxy-defaults")
     no_defaults.mutable_proxy_defaults();
-  warn_of_closed_sidecars(client, std::move(no_defaults), with);
-  const auto answer = client.expect("DELETE", doomed.path(), only.query());
+  warn_of_closed_sidecars(ctx.client, std::move(no_defaults), ctx);
+  const auto answer = ctx.client.expect("DELETE", doomed.path(), only.query());
   if (!answer)
-    return failed_request(with, "Error deleting config entry " + doomed.text(), answer.error());
+    return failed_request(ctx, "Error deleting config entry " + doomed.text(), answer.error());
   if (only.cas && !answer->body.starts_with("true"))
-    return refuse(with, "Config entry not deleted: " + doomed.text());
-  with.out("Config entry deleted: " + doomed.text() + "\n");
+    return ctx.fail("Config entry not deleted: " + doomed.text());
+  ctx.out("Config entry deleted: " + doomed.text() + "\n");
   return 0;
 }
 
@@ -265,33 +248,29 @@ result<std::vector<copied_entry>> entries_to_copy(const api_client& client,
   return entries;
 }
 
-int copy_all_entries(const command& self, const std::vector<std::string>& args,
-                     const terminal& with) {
+int copy_all_entries(command_context& ctx) {
   std::string source;
-  api_client client;
-  messages::go_flags flags;
-  flags.add("source", &source, "The datacenter to copy from. Required.");
-  client.add_flags(flags);
-  if (const auto done = read_flags(self, flags, args, with))
+  ctx.flags.add("source", &source, "The datacenter to copy from. Required.");
+  if (const auto done = ctx.parse())
     return *done;
-  if (source.empty() || !flags.rest().empty())
-    return wrong_words(self, flags, "Error: name the datacenter to copy from with -source", with);
-  auto left = entries_to_copy(client, source);
+  if (source.empty() || !ctx.flags.rest().empty())
+    return ctx.usage_error("Error: name the datacenter to copy from with -source");
+  auto left = entries_to_copy(ctx.client, source);
   if (!left)
-    return failed_request(with, "Error reading the config entries of " + source, left.error());
+    return failed_request(ctx, "Error reading the config entries of " + source, left.error());
   const auto total = left->size();
   // Entries of one kind can depend on each other too, so refused ones are retried after progress.
   do {
     for (auto& entry : *left) {
-      const auto response = client.expect("PUT", "/v1/config", {}, entry.body);
+      const auto response = ctx.client.expect("PUT", "/v1/config", {}, entry.body);
       entry.error = response ? std::string() : response.error().detail;
       if (response)
-        with.out("Config entry written: " + entry.name.text() + "\n");
+        ctx.out("Config entry written: " + entry.name.text() + "\n");
     }
   } while (std::erase_if(*left, [](const copied_entry& entry) { return entry.error.empty(); }) > 0);
   for (const auto& entry : *left)
-    with.err(fmt::format("Error writing config entry {}: {}\n", entry.name.text(), entry.error));
-  with.out(
+    ctx.err(fmt::format("Error writing config entry {}: {}\n", entry.name.text(), entry.error));
+  ctx.out(
       fmt::format("Copied {} of {} config entries from {}\n", total - left->size(), total, source));
   return left->empty() ? 0 : 1;
 }

@@ -5,6 +5,7 @@
 
 #include <fmt/format.h>
 
+#include "gateway/cli/command_context.hpp"
 #include "gateway/cli/commands/envoy_gateway.hpp"
 #include "gateway/cli/commands/envoy_process.hpp"
 #include "gateway/cli/commands/grpc_listener.hpp"
@@ -210,42 +211,34 @@ class envoy_setup {
   xds::bootstrap_input input_;
 };
 
-int run_connect_envoy(const host_network& host, const command& self,
-                      const std::vector<std::string>& args, const terminal& with) {
+int run_connect_envoy(const host_network& host, command_context& ctx) {
   envoy_flags given;
-  api_client client;
-  messages::go_flags flags;
-  given.declare(flags);
-  client.add_flags(flags);
-  if (const auto done = read_flags(self, flags, args, with))
+  given.declare(ctx.flags);
+  if (const auto done = ctx.parse())
     return *done;
-  const auto fail = [&with](const std::string& why) {
-    with.err(why + "\n");
-    return 1;
-  };
-  if (!flags.rest().empty() && !flags.rest().front().starts_with('-'))
-    return fail(fmt::format("Unexpected argument {}. Envoy's own options go after --.",
-                            messages::go_quote(flags.rest().front())));
+  if (!ctx.flags.rest().empty() && !ctx.flags.rest().front().starts_with('-'))
+    return ctx.fail(fmt::format("Unexpected argument {}. Envoy's own options go after --.",
+                                messages::go_quote(ctx.flags.rest().front())));
   if (given.mesh_gateway && given.gateway.empty())
     given.gateway = "mesh";
   if (const auto why = given.conflict(); !why.empty())
-    return fail(why);
-  const auto options = read_api_options(flags, args);
+    return ctx.fail(why);
+  const auto options = read_api_options(ctx.flags, ctx.args);
   if (!options)
-    return fail(options.error().detail);
+    return ctx.fail(options.error().detail);
   const auto binary = given.bootstrap ? std::string() : find_envoy(given);
   if (!binary)
-    return fail(binary.error().detail);
-  envoy_setup setup(given, client, host, with);
+    return ctx.fail(binary.error().detail);
+  envoy_setup setup(given, ctx.client, host, ctx);
   const auto bootstrap = setup.bootstrap(*options);
   if (!bootstrap)
-    return fail(bootstrap.error().detail);
+    return ctx.fail(bootstrap.error().detail);
   if (given.bootstrap) {
-    with.out(indented_json(*bootstrap, "  ") + "\n");
+    ctx.out(indented_json(*bootstrap, "  ") + "\n");
     return 0;
   }
   setup.log("Running " + *binary);
-  return fail(exec_envoy(*binary, *bootstrap, flags.rest()).detail);
+  return ctx.fail(exec_envoy(*binary, *bootstrap, ctx.flags.rest()).detail);
 }
 
 }  // namespace
@@ -262,9 +255,7 @@ std::vector<command> envoy_commands(const host_network& host) {
        "$0 connect envoy -gateway=mesh -register -address=10.0.0.1:8443 "
        "-wan-address=198.51.100.1:443\n"
        "$0 connect envoy -proxy-id=web-sidecar-proxy -bootstrap",
-       [host](const command& self, const std::vector<std::string>& args, const terminal& with) {
-         return run_connect_envoy(host, self, args, with);
-       }}};
+       [host](command_context& ctx) { return run_connect_envoy(host, ctx); }}};
 }
 
 }  // namespace troupe::gateway::cli

@@ -6,7 +6,7 @@
 #include <strings.h>
 
 #include "gateway/cli/api_client.hpp"
-#include "gateway/cli/command.hpp"
+#include "gateway/cli/command_context.hpp"
 #include "gateway/cli/json_text.hpp"
 #include "gateway/cli/output_format.hpp"
 #include "gateway/cli/own_agent.hpp"
@@ -18,35 +18,33 @@ namespace troupe::gateway::cli {
 
 namespace {
 
-int event(const command& self, const std::vector<std::string>& args, const terminal& with) {
+int event(command_context& ctx) {
   std::string name;
   std::string node;
   std::string service;
   std::string tag;
-  api_client client;
-  messages::go_flags flags;
-  flags.add("name", &name, "Name of the event. Required.")
+  ctx.flags.add("name", &name, "Name of the event. Required.")
       .add("node", &node, "Regular expression that selects nodes by name.")
       .add("service", &service, "Regular expression that selects nodes by the services they run.")
       .add("tag", &tag, "Regular expression that selects nodes by service tag. Requires -service.");
-  client.add_flags(flags);
-  if (const auto done = read_flags(self, flags, args, with))
+  if (const auto done = ctx.parse())
     return *done;
   if (name.empty())
-    return wrong_words(self, flags, "Event name must be specified", with);
-  if (flags.rest().size() > 1)
-    return wrong_words(self, flags, "Too many command line arguments.", with);
+    return ctx.usage_error("Event name must be specified");
+  if (ctx.flags.rest().size() > 1)
+    return ctx.usage_error("Too many command line arguments.");
   api_client::parameters query;
   for (const auto& [parameter, value] :
        {std::pair{"node", &node}, std::pair{"service", &service}, std::pair{"tag", &tag}}) {
     if (!value->empty())
       query.emplace_back(parameter, *value);
   }
-  const std::string payload = flags.rest().empty() ? "" : flags.rest().front();
-  const auto answer = client.expect("PUT", "/v1/event/fire/" + escape(name, false), query, payload);
+  const std::string payload = ctx.flags.rest().empty() ? "" : ctx.flags.rest().front();
+  const auto answer =
+      ctx.client.expect("PUT", "/v1/event/fire/" + escape(name, false), query, payload);
   if (!answer)
-    return failed_request(with, "Error firing event", answer.error());
-  with.out(fmt::format("Event ID: {}\n", text_at(object_of(answer->body), "ID")));
+    return failed_request(ctx, "Error firing event", answer.error());
+  ctx.out(fmt::format("Event ID: {}\n", text_at(object_of(answer->body), "ID")));
   return 0;
 }
 
@@ -88,66 +86,57 @@ coordinate wan_coordinate_of(const std::vector<boost::json::value>& maps, const 
 }
 
 int show_rtt(const std::vector<std::string>& nodes, const std::vector<coordinate>& at, bool wan,
-             const output_format& format, const terminal& with) {
+             const command_context& ctx) {
   for (std::size_t i = 0; i < nodes.size(); ++i) {
-    if (!at[i]) {
-      with.err(
-          fmt::format("Could not find a coordinate for node {}\n", messages::go_quote(nodes[i])));
-      return 1;
-    }
+    if (!at[i])
+      return ctx.fail(
+          fmt::format("Could not find a coordinate for node {}", messages::go_quote(nodes[i])));
   }
   const auto rtt = messages::distance(*at[0], *at[1]);
-  if (!rtt) {
-    with.err("The nodes' coordinates cannot be compared\n");
-    return 1;
-  }
+  if (!rtt)
+    return ctx.fail("The nodes' coordinates cannot be compared");
   const std::chrono::duration<double, std::milli> rtt_ms = *rtt;
-  if (format.is_json()) {
+  if (ctx.is_json()) {
     show_json({{"Nodes", {nodes[0], nodes[1]}},
                {"Milliseconds", std::round(rtt_ms.count() * 1000) / 1000},
                {"Coordinates", wan ? "WAN" : "LAN"}},
-              with);
+              ctx);
     return 0;
   }
-  with.out(fmt::format("Estimated {} <-> {} rtt: {:.3f} ms (using {} coordinates)\n", nodes[0],
-                       nodes[1], rtt_ms.count(), wan ? "WAN" : "LAN"));
+  ctx.out(fmt::format("Estimated {} <-> {} rtt: {:.3f} ms (using {} coordinates)\n", nodes[0],
+                      nodes[1], rtt_ms.count(), wan ? "WAN" : "LAN"));
   return 0;
 }
 
-int rtt(const command& self, const std::vector<std::string>& args, const terminal& with) {
+int rtt(command_context& ctx) {
   bool wan = false;
-  output_format format;
-  api_client client;
-  messages::go_flags flags;
-  flags.add("wan", &wan, "Use the servers' WAN coordinates. Nodes are then named NODE.DATACENTER.");
-  format.add_flag(flags, "Output format: pretty or json.");
-  client.add_flags(flags);
-  if (const auto done = format.read_flags(self, flags, args, with))
+  ctx.flags.add("wan", &wan,
+                "Use the servers' WAN coordinates. Nodes are then named NODE.DATACENTER.");
+  ctx.add_format_flag();
+  if (const auto done = ctx.parse())
     return *done;
-  auto nodes = flags.rest();
+  auto nodes = ctx.flags.rest();
   if (nodes.empty() || nodes.size() > 2)
-    return wrong_words(self, flags, "One or two node names must be specified", with);
+    return ctx.usage_error("One or two node names must be specified");
   if (nodes.size() == 1) {
-    const auto own = find_own_agent(client);
+    const auto own = find_own_agent(ctx.client);
     if (!own)
-      return failed_request(with, "Unable to look up agent info", own.error());
+      return failed_request(ctx, "Unable to look up agent info", own.error());
     nodes.push_back(wan ? own->node + "." + own->datacenter : own->node);
   }
   for (const auto& each : nodes) {
-    if (wan && std::count(each.begin(), each.end(), '.') != 1) {
-      with.err("Node names must be specified as <node name>.<datacenter> with -wan\n");
-      return 1;
-    }
+    if (wan && std::count(each.begin(), each.end(), '.') != 1)
+      return ctx.fail("Node names must be specified as <node name>.<datacenter> with -wan");
   }
   const auto answer =
-      client.expect("GET", wan ? "/v1/coordinate/datacenters" : "/v1/coordinate/nodes");
+      ctx.client.expect("GET", wan ? "/v1/coordinate/datacenters" : "/v1/coordinate/nodes");
   if (!answer)
-    return failed_request(with, "Error getting coordinates", answer.error());
+    return failed_request(ctx, "Error getting coordinates", answer.error());
   const auto listed = elements(answer->body);
   std::vector<coordinate> at;
   for (const auto& each : nodes)
     at.push_back(wan ? wan_coordinate_of(listed, each) : coordinate_of(listed, each));
-  return show_rtt(nodes, at, wan, format, with);
+  return show_rtt(nodes, at, wan, ctx);
 }
 
 }  // namespace

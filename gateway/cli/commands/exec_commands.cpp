@@ -1,8 +1,7 @@
 // exec: runs a program on many nodes and shows what comes of it.
 #include <fmt/format.h>
 
-#include "gateway/cli/api_client.hpp"
-#include "gateway/cli/command.hpp"
+#include "gateway/cli/command_context.hpp"
 #include "gateway/cli/commands/exec_job.hpp"
 #include "gateway/cli/json_text.hpp"
 #include "gateway/cli/own_agent.hpp"
@@ -65,30 +64,23 @@ result<messages::RemoteExecJob> job_of(const std::vector<std::string>& words,
   return job;
 }
 
-int exec(const command& self, const std::vector<std::string>& args, const terminal& with) {
+int exec(command_context& ctx) {
   exec_options options;
-  api_client client;
-  messages::go_flags flags;
-  add_flags(options, flags);
-  client.add_flags(flags);
-  if (const auto done = read_flags(self, flags, args, with))
+  add_flags(options, ctx.flags);
+  if (const auto done = ctx.parse())
     return *done;
-  const auto job = job_of(flags.rest(), options, with);
+  const auto job = job_of(ctx.flags.rest(), options, ctx);
   if (job && job->command().empty() && job->script().empty() && job->args().empty())
-    return wrong_words(self, flags, "Must specify a command to execute", with);
+    return ctx.usage_error("Must specify a command to execute");
   const auto valid = job ? check(options) : result<void>(job.error());
-  if (!valid) {
-    with.err(valid.error().detail + "\n");
-    return 1;
-  }
-  const auto asked = find_own_agent(client);
+  if (!valid)
+    return ctx.fail(valid.error().detail);
+  const auto asked = find_own_agent(ctx.client);
   if (!asked)
-    return failed_request(with, "Error querying Consul agent", asked.error());
-  exec_job running(client, options, with);
-  if (const auto begun = running.begin(*job, *asked); !begun) {
-    with.err(begun.error().detail + "\n");
-    return 1;
-  }
+    return failed_request(ctx, "Error querying Consul agent", asked.error());
+  exec_job running(ctx.client, options, ctx);
+  if (const auto begun = running.begin(*job, *asked); !begun)
+    return ctx.fail(begun.error().detail);
   return running.follow();
 }
 

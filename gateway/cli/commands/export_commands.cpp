@@ -5,7 +5,7 @@
 #include <fmt/format.h>
 
 #include "gateway/cli/api_client.hpp"
-#include "gateway/cli/command.hpp"
+#include "gateway/cli/command_context.hpp"
 #include "gateway/cli/commands/peer_names.hpp"
 #include "gateway/cli/json_text.hpp"
 #include "gateway/cli/output_format.hpp"
@@ -192,41 +192,35 @@ int remove_export(const api_client& client, ExportedServices exports, const std:
   return 1;
 }
 
-int export_service(const command& self, const std::vector<std::string>& args,
-                   const terminal& with) {
+int export_service(command_context& ctx) {
   std::string name;
   std::vector<std::string> peers;
   std::vector<std::string> partitions;
   bool remove = false;
-  api_client client;
-  messages::go_flags flags;
-  flags.add("name", &name, "Name of the service to export, or * for all services. Required.")
+  ctx.flags.add("name", &name, "Name of the service to export, or * for all services. Required.")
       .add("consumer-peers", &peers, "Comma-separated names of the cluster peers to export to.")
       .add("remove", &remove,
            "Stop exporting the service to -consumer-peers, or without that flag to all peers.")
       .add("consumer-partitions", &partitions,
            "Not supported: admin partitions are a Consul Enterprise feature.");
-  client.add_flags(flags);
-  if (const auto done = read_flags(self, flags, args, with))
+  if (const auto done = ctx.parse())
     return *done;
   peers = names_in(peers);
   partitions = names_in(partitions);
   if (name.empty())
-    return wrong_words(self, flags, "Missing the required -name flag", with);
+    return ctx.usage_error("Missing the required -name flag");
   if (remove && !partitions.empty())
-    return wrong_words(self, flags, "-remove cannot be used with -consumer-partitions", with);
+    return ctx.usage_error("-remove cannot be used with -consumer-partitions");
   // An empty -consumer-peers, as from an unset variable, must not mean all peers.
-  if (peers.empty() && partitions.empty() && (!remove || flags.given("consumer-peers")))
-    return wrong_words(self, flags, "Missing the required -consumer-peers flag", with);
-  auto exports = find_exports(client);
+  if (peers.empty() && partitions.empty() && (!remove || ctx.flags.given("consumer-peers")))
+    return ctx.usage_error("Missing the required -consumer-peers flag");
+  auto exports = find_exports(ctx.client);
   if (!exports)
-    return failed_request(with, "Error reading exported services", exports.error());
+    return failed_request(ctx, "Error reading exported services", exports.error());
   if (remove)
-    return remove_export(client, *std::move(exports), name, peers, with);
-  if (config_entries::is_never_exported(name)) {
-    with.err(fmt::format("Error: the servers' own service \"{}\" cannot be exported\n", name));
-    return 1;
-  }
+    return remove_export(ctx.client, *std::move(exports), name, peers, ctx);
+  if (config_entries::is_never_exported(name))
+    return ctx.fail(fmt::format("Error: the servers' own service \"{}\" cannot be exported", name));
   auto& service = service_in(*exports, name);
   for (const auto& each : peers) {
     ServiceConsumer consumer;
@@ -238,32 +232,29 @@ int export_service(const command& self, const std::vector<std::string>& args,
     consumer.set_partition(each);
     add_consumer(service, consumer);
   }
-  if (!store_exports(client, *exports, fmt::format("Error exporting service \"{}\"", name), with))
+  if (!store_exports(ctx.client, *exports, fmt::format("Error exporting service \"{}\"", name),
+                     ctx))
     return 1;
-  with.out(fmt::format("Exported service \"{}\" to {}\n", name, fmt::join(peers, ", ")));
-  warn_of_unknown_peers(client, {peers.begin(), peers.end()}, with);
-  warn_of_unknown_service(client, name, with);
+  ctx.out(fmt::format("Exported service \"{}\" to {}\n", name, fmt::join(peers, ", ")));
+  warn_of_unknown_peers(ctx.client, {peers.begin(), peers.end()}, ctx);
+  warn_of_unknown_service(ctx.client, name, ctx);
   return 0;
 }
 
-int list_exported(const command& self, const std::vector<std::string>& args, const terminal& with) {
+int list_exported(command_context& ctx) {
   std::string filter;
-  output_format format;
-  api_client client;
-  messages::go_flags flags;
-  format.add_flag(flags);
-  flags.add("filter", &filter, "Filter expression to apply to the exported services.");
-  client.add_flags(flags);
-  if (const auto done = format.read_flags(self, flags, args, with))
+  ctx.add_format_flag();
+  ctx.flags.add("filter", &filter, "Filter expression to apply to the exported services.");
+  if (const auto done = ctx.parse())
     return *done;
   api_client::parameters query;
   if (!filter.empty())
     query.emplace_back("filter", filter);
-  const auto answer = client.expect("GET", "/v1/exported-services", query);
+  const auto answer = ctx.client.expect("GET", "/v1/exported-services", query);
   if (!answer)
-    return failed_request(with, "Error reading exported services", answer.error());
-  if (format.is_json()) {
-    show_json(answer->body, with);
+    return failed_request(ctx, "Error reading exported services", answer.error());
+  if (ctx.is_json()) {
+    show_json(answer->body, ctx);
     return 0;
   }
   std::vector<std::vector<std::string>> rows{{"Service", "Consumer Peers"}};
@@ -280,28 +271,24 @@ int list_exported(const command& self, const std::vector<std::string>& args, con
     }
     rows.push_back({text_at(each.get_object(), "Service"), peers});
   }
-  with.out(rows.size() > 1 ? table(rows) : "No exported services found\n");
+  ctx.out(rows.size() > 1 ? table(rows) : "No exported services found\n");
   return 0;
 }
 
-int list_imported(const command& self, const std::vector<std::string>& args, const terminal& with) {
+int list_imported(command_context& ctx) {
   std::string filter;
-  output_format format;
-  api_client client;
-  messages::go_flags flags;
-  format.add_flag(flags);
-  flags.add("filter", &filter, "Filter expression to apply to the imported services.");
-  client.add_flags(flags);
-  if (const auto done = format.read_flags(self, flags, args, with))
+  ctx.add_format_flag();
+  ctx.flags.add("filter", &filter, "Filter expression to apply to the imported services.");
+  if (const auto done = ctx.parse())
     return *done;
   api_client::parameters query;
   if (!filter.empty())
     query.emplace_back("filter", filter);
-  const auto answer = client.expect("GET", "/v1/imported-services", query);
+  const auto answer = ctx.client.expect("GET", "/v1/imported-services", query);
   if (!answer)
-    return failed_request(with, "Error reading imported services", answer.error());
-  if (format.is_json()) {
-    show_json(answer->body, with);
+    return failed_request(ctx, "Error reading imported services", answer.error());
+  if (ctx.is_json()) {
+    show_json(answer->body, ctx);
     return 0;
   }
   std::vector<std::vector<std::string>> rows{{"Service", "Source Peer"}};
@@ -311,7 +298,7 @@ int list_imported(const command& self, const std::vector<std::string>& args, con
       rows.push_back({messages::in_one_line(text_at(each.get_object(), "Service")),
                       text_at(each.get_object(), "SourcePeer")});
   }
-  with.out(rows.size() > 1 ? table(rows) : "No imported services found\n");
+  ctx.out(rows.size() > 1 ? table(rows) : "No imported services found\n");
   return 0;
 }
 

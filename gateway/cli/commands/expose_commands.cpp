@@ -1,6 +1,7 @@
 // connect expose: adds a service to an ingress gateway, and allows the gateway to reach it.
 #include <fmt/format.h>
 
+#include "gateway/cli/command_context.hpp"
 #include "gateway/cli/commands/mesh_commands.hpp"
 #include "gateway/cli/commands/proxy_lookup.hpp"
 #include "messages/go_compat/go_quote.hpp"
@@ -110,21 +111,18 @@ int allow_gateway(const api_client& client, const exposed_service& wanted, const
   return 0;
 }
 
-int expose_service(const command& self, const std::vector<std::string>& args,
-                   const terminal& with) {
+int expose_service(command_context& ctx) {
   exposed_service wanted;
-  api_client client;
-  messages::go_flags flags;
-  flags.add("ingress-gateway", &wanted.gateway, "Service name of the ingress gateway. Required.")
+  ctx.flags
+      .add("ingress-gateway", &wanted.gateway, "Service name of the ingress gateway. Required.")
       .add("service", &wanted.service, "Service to expose. Required.")
       .add("port", &wanted.port, "Port of the gateway's listener. Required.")
       .add("protocol", &wanted.protocol, "Protocol of the listener: tcp, http, http2 or grpc.")
       .add("host", &wanted.hosts, "Host name that routes to the service. Can be repeated.");
-  client.add_flags(flags);
-  if (const auto done = read_flags(self, flags, args, with))
+  if (const auto done = ctx.parse())
     return *done;
-  if (!flags.rest().empty())
-    return wrong_words(self, flags, "Should have no non-flag arguments.", with);
+  if (!ctx.flags.rest().empty())
+    return ctx.usage_error("Should have no non-flag arguments.");
   const char* mistake = nullptr;
   if (wanted.service.empty())
     mistake = "A service name must be given via the -service flag.\n";
@@ -135,12 +133,12 @@ int expose_service(const command& self, const std::vector<std::string>& args,
   else if (!strip_default_tenancy(wanted.service) || !strip_default_tenancy(wanted.gateway))
     mistake = "Namespaces and partitions are a Consul Enterprise feature.\n";
   if (mistake != nullptr) {
-    with.err(mistake);
+    ctx.err(mistake);
     return 1;
   }
-  client.never_stale();
-  const int code = update_ingress_entry(client, wanted, with);
-  return code != 0 ? code : allow_gateway(client, wanted, with);
+  ctx.client.never_stale();
+  const int code = update_ingress_entry(ctx.client, wanted, ctx);
+  return code != 0 ? code : allow_gateway(ctx.client, wanted, ctx);
 }
 
 }  // namespace

@@ -4,6 +4,7 @@
 
 #include <fmt/format.h>
 
+#include "gateway/cli/command_context.hpp"
 #include "gateway/cli/json_text.hpp"
 #include "gateway/cli/lookup_flags.hpp"
 #include "gateway/cli/output_format.hpp"
@@ -33,27 +34,22 @@ std::vector<std::string> instance_columns(const boost::json::object& row) {
           fmt::format("{}", fmt::join(strings_in(service, "Tags"), ","))};
 }
 
-int list_instances(const command& self, const std::vector<std::string>& args,
-                   const terminal& with) {
+int list_instances(command_context& ctx) {
   std::string service;
   std::string filter;
   std::vector<std::string> tags;
   bool passing = false;
   lookup_flags lookup;
-  output_format format;
-  api_client client;
-  messages::go_flags flags;
-  flags.add("service", &service, "List only this service. Required for several datacenters.")
+  ctx.flags.add("service", &service, "List only this service. Required for several datacenters.")
       .add("filter", &filter, "Filter expression to apply to the instances.")
       .add("passing", &passing, "List only instances whose checks all pass.")
       .add("tag", &tags, "List only instances with this tag. Can be repeated.");
-  lookup.add_flags(flags);
-  format.add_flag(flags);
-  client.add_flags(flags);
-  if (const auto done = format.read_flags(self, flags, args, with))
+  lookup.add_flags(ctx.flags);
+  ctx.add_format_flag();
+  if (const auto done = ctx.parse())
     return *done;
-  if (!flags.rest().empty())
-    return wrong_words(self, flags, "Error: name the service with -service", with);
+  if (!ctx.flags.rest().empty())
+    return ctx.usage_error("Error: name the service with -service");
   api_client::parameters query;
   lookup.add_to(query);
   if (!filter.empty())
@@ -62,54 +58,49 @@ int list_instances(const command& self, const std::vector<std::string>& args,
     query.emplace_back("passing", "");
   for (const auto& tag : tags)
     query.emplace_back("tag", tag);
-  const auto response = client.expect(
+  const auto response = ctx.client.expect(
       "GET",
       service.empty() ? "/v1/health/services" : "/v1/health/service/" + escape(service, false),
       query);
   if (!response)
-    return failed_request(with, "Error listing instances", response.error());
+    return failed_request(ctx, "Error listing instances", response.error());
   std::vector<std::vector<std::string>> rows{
       {"Service", "ID", "Node", "Address", "Status", "DC", "Tags"}};
   for (const auto& each : elements(response->body)) {
     if (const auto* row = each.if_object())
       rows.push_back(instance_columns(*row));
   }
-  if (format.is_json())
-    show_json(response->body, with);
+  if (ctx.is_json())
+    show_json(response->body, ctx);
   else if (rows.size() == 1)
-    with.err("No instances match the given query - try expanding your search.\n");
+    ctx.err("No instances match the given query - try expanding your search.\n");
   else
-    with.out(table(rows));
+    ctx.out(table(rows));
   if (response->is_filtered)
-    with.err("Some instances are hidden: each needs service:read and node:read.\n");
-  return report_gaps(*response, with);
+    ctx.err("Some instances are hidden: each needs service:read and node:read.\n");
+  return report_gaps(*response, ctx);
 }
 
-int show_external_checks(const command& self, const std::vector<std::string>& args,
-                         const terminal& with) {
-  output_format format;
-  api_client client;
-  messages::go_flags flags;
-  format.add_flag(flags);
-  client.add_flags(flags);
-  if (const auto done = format.read_flags(self, flags, args, with))
+int show_external_checks(command_context& ctx) {
+  ctx.add_format_flag();
+  if (const auto done = ctx.parse())
     return *done;
-  if (!flags.rest().empty())
-    return wrong_words(self, flags, "Error: this command takes no arguments", with);
-  const auto response = client.expect("GET", "/v1/operator/external-checks");
+  if (!ctx.flags.rest().empty())
+    return ctx.usage_error("Error: this command takes no arguments");
+  const auto response = ctx.client.expect("GET", "/v1/operator/external-checks");
   if (!response)
-    return failed_request(with, "Error reading the external checks", response.error());
+    return failed_request(ctx, "Error reading the external checks", response.error());
   const auto all = object_of(response->body);
   std::vector<std::vector<std::string>> rows{{"Checker", "Assigned", "Running", "Networks"}};
   for (const auto& each : objects_in(all, "Checkers"))
     rows.push_back({text_at(each, "Node"), number_at(each, "Assigned"), number_at(each, "Running"),
                     fmt::format("{}", fmt::join(strings_in(each, "AllowedCIDRs"), ","))});
-  if (format.is_json())
-    show_json(response->body, with);
+  if (ctx.is_json())
+    show_json(response->body, ctx);
   else
-    with.out(fmt::format("{}\nChecks: {}, running: {}, unassigned: {}\n", table(rows),
-                         number_at(all, "Checks"), number_at(all, "Running"),
-                         number_at(all, "Unassigned")));
+    ctx.out(fmt::format("{}\nChecks: {}, running: {}, unassigned: {}\n", table(rows),
+                        number_at(all, "Checks"), number_at(all, "Running"),
+                        number_at(all, "Unassigned")));
   return number_at(all, "Checks") == number_at(all, "Running") ? 0 : 2;
 }
 

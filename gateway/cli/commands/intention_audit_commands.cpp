@@ -7,6 +7,7 @@
 #include <fmt/format.h>
 
 #include "gateway/cli/api_client.hpp"
+#include "gateway/cli/command_context.hpp"
 #include "gateway/cli/commands/intention_suggestions.hpp"
 #include "gateway/cli/json_text.hpp"
 #include "gateway/cli/output_format.hpp"
@@ -27,20 +28,15 @@ constexpr const char* nothing_observed =
 
 // The flags of both commands.
 struct audit_request {
-  api_client client;
-  output_format format;
-  messages::go_flags flags;
   std::optional<std::string> destination;
 
-  std::optional<int> read(const command& self, const std::vector<std::string>& args,
-                          const terminal& with) {
-    flags.add("destination", &destination, "Include only connections to this service.");
-    format.add_flag(flags, "Output format: pretty or json.");
-    client.add_flags(flags);
-    if (const auto done = format.read_flags(self, flags, args, with))
+  std::optional<int> parse(command_context& ctx) {
+    ctx.flags.add("destination", &destination, "Include only connections to this service.");
+    ctx.add_format_flag();
+    if (const auto done = ctx.parse())
       return done;
-    if (!flags.rest().empty())
-      return wrong_words(self, flags, "Error: this command takes no arguments", with);
+    if (!ctx.flags.rest().empty())
+      return ctx.usage_error("Error: this command takes no arguments");
     return std::nullopt;
   }
 
@@ -76,31 +72,30 @@ std::string observed_table(const observed_rows& observed) {
   return table(rows);
 }
 
-int show_observed(const command& self, const std::vector<std::string>& args, const terminal& with) {
+int show_observed(command_context& ctx) {
   audit_request request;
   bool clears = false;
-  request.flags.add("clear", &clears, "Delete the recorded connections instead of listing them.");
-  if (const auto done = request.read(self, args, with))
+  ctx.flags.add("clear", &clears, "Delete the recorded connections instead of listing them.");
+  if (const auto done = request.parse(ctx))
     return *done;
-  const auto answer =
-      request.client.expect(clears ? "DELETE" : "GET", observed_path, request.query());
+  const auto answer = ctx.client.expect(clears ? "DELETE" : "GET", observed_path, request.query());
   if (clears) {
     if (!answer)
-      return failed_request(with, "Error clearing the observed connections", answer.error());
-    with.out(
+      return failed_request(ctx, "Error clearing the observed connections", answer.error());
+    ctx.out(
         "Observed connections cleared. Wait 5 minutes before relying on the list: proxies\n"
         "report a pair again only that often.\n");
     return 0;
   }
   const auto observed = decode_observed(answer);
   if (!observed)
-    return failed_request(with, "Error listing the observed connections", observed.error());
+    return failed_request(ctx, "Error listing the observed connections", observed.error());
   if (observed->empty())
-    with.err(nothing_observed);
-  if (request.format.is_json())
-    show_json(std::string_view(answer->body), with);
+    ctx.err(nothing_observed);
+  if (ctx.is_json())
+    show_json(std::string_view(answer->body), ctx);
   else if (!observed->empty())
-    with.out(observed_table(*observed));
+    ctx.out(observed_table(*observed));
   return 0;
 }
 
@@ -132,42 +127,41 @@ void print_suggestions(const suggestions& found, bool as_json, const terminal& w
     (as_json ? with.err : with.out)("# " + note + "\n");
 }
 
-int suggest(const command& self, const std::vector<std::string>& args, const terminal& with) {
+int suggest(command_context& ctx) {
   audit_request request;
-  if (const auto done = request.read(self, args, with))
+  if (const auto done = request.parse(ctx))
     return *done;
-  const auto& client = request.client;
-  const auto datacenters = audited_datacenters(client);
+  const auto datacenters = audited_datacenters(ctx.client);
   if (!datacenters)
-    return failed_request(with, "Error listing the datacenters", datacenters.error());
+    return failed_request(ctx, "Error listing the datacenters", datacenters.error());
   observed_rows observed;
   std::vector<std::string> truncated;
   for (const auto& name : *datacenters) {
     auto query = request.query();
     query.emplace_back("complete", "");
-    if (client.datacenter().empty())
+    if (ctx.client.datacenter().empty())
       query.emplace_back("dc", name);
-    const auto rows = decode_observed(client.expect("GET", observed_path, std::move(query)));
+    const auto rows = decode_observed(ctx.client.expect("GET", observed_path, std::move(query)));
     if (!rows)
       return failed_request(
-          with, "Error reading the connections observed in datacenter " + messages::go_quote(name),
+          ctx, "Error reading the connections observed in datacenter " + messages::go_quote(name),
           rows.error());
     if (may_be_truncated(*rows))
       truncated.push_back(name);
     observed.MergeFrom(*rows);
   }
-  const auto listed = client.expect("GET", "/v1/connect/intentions");
+  const auto listed = ctx.client.expect("GET", "/v1/connect/intentions");
   const auto existing = listed ? decode_intentions(listed->body) : listed.error();
   if (!existing)
-    return failed_request(with, "Error listing the intentions", existing.error());
+    return failed_request(ctx, "Error listing the intentions", existing.error());
   const auto found = suggest_intentions(observed, *existing);
-  print_suggestions(found, request.format.is_json(), with);
+  print_suggestions(found, ctx.is_json(), ctx);
   if (observed.empty())
-    with.err(nothing_observed);
+    ctx.err(nothing_observed);
   else if (found.to_create.empty())
-    with.err("There is no intention to add.\n");
+    ctx.err("There is no intention to add.\n");
   for (const auto& name : truncated)
-    with.err(
+    ctx.err(
         fmt::format("Error: the list may be incomplete: datacenter {} has reached a limit on "
                     "observed connections\n",
                     messages::go_quote(name)));

@@ -7,7 +7,7 @@
 #include <fmt/format.h>
 
 #include "gateway/cli/api_client.hpp"
-#include "gateway/cli/command.hpp"
+#include "gateway/cli/command_context.hpp"
 #include "gateway/cli/commands/intention_audit_commands.hpp"
 #include "gateway/cli/commands/intention_impact.hpp"
 #include "gateway/cli/commands/intention_text.hpp"
@@ -193,87 +193,71 @@ result<bool> store_intention(const api_client& client, const Intention& rule, bo
   return written ? result<bool>(!*before) : written.error();
 }
 
-int create_intention(const command& self, const word_list& args, const terminal& with) {
+int create_intention(command_context& ctx) {
   create_options options;
-  api_client client;
-  messages::go_flags flags;
-  flags.add("allow", &options.allow, "Allow the connections. This is the default.")
+  ctx.flags.add("allow", &options.allow, "Allow the connections. This is the default.")
       .add("deny", &options.deny, "Deny the connections.")
       .add("file", &options.from_files,
            "Treat the arguments as JSON files; - reads standard input.")
       .add("meta", &options.meta, "Metadata as key=value. Can be repeated.")
       .add("replace", &options.replace,
            "Replace an intention with the same source and destination.");
-  client.add_flags(flags);
-  if (const auto done = read_flags(self, flags, args, with))
+  if (const auto done = ctx.parse())
     return *done;
   if (options.allow && options.deny)
-    return complain(with, "Only one of -allow or -deny may be specified.");
-  const auto rules = options.from_files ? intentions_of_files(flags.rest(), options, with)
-                                        : intention_of_arguments(flags.rest(), options);
+    return complain(ctx, "Only one of -allow or -deny may be specified.");
+  const auto rules = options.from_files ? intentions_of_files(ctx.flags.rest(), options, ctx)
+                                        : intention_of_arguments(ctx.flags.rest(), options);
   if (!rules)
-    return failed_request(with, "Error", rules.error());
-  client.never_stale();
+    return failed_request(ctx, "Error", rules.error());
+  ctx.client.never_stale();
   for (const auto& rule : *rules) {
-    warn_of_cut_traffic(client, rule, rule.action(), with);
-    const auto is_new = store_intention(client, rule, options.replace);
+    warn_of_cut_traffic(ctx.client, rule, rule.action(), ctx);
+    const auto is_new = store_intention(ctx.client, rule, options.replace);
     if (!is_new)
-      return failed_request(with, "Error creating intention " + go_quote(intention_summary(rule)),
+      return failed_request(ctx, "Error creating intention " + go_quote(intention_summary(rule)),
                             is_new.error());
     if (*is_new)
-      with.out("Created: " + intention_summary(rule) + "\n");
+      ctx.out("Created: " + intention_summary(rule) + "\n");
   }
   return 0;
 }
 
 // -- the others ------------------------------------------------------------------------
 
-struct intention_request {
-  api_client client;
-  output_format format;
-  messages::go_flags flags;
-
-  std::optional<int> read(const command& self, const word_list& args, const terminal& with) {
-    format.add_flag(flags);
-    client.add_flags(flags);
-    return format.read_flags(self, flags, args, with);
-  }
-};
-
-int list_intentions(const command& self, const word_list& args, const terminal& with) {
-  intention_request request;
-  if (const auto done = request.read(self, args, with))
+int list_intentions(command_context& ctx) {
+  ctx.add_format_flag();
+  if (const auto done = ctx.parse())
     return *done;
-  const auto answer = request.client.expect("GET", intentions_path);
+  const auto answer = ctx.client.expect("GET", intentions_path);
   const auto rules = answer ? decode_intentions(answer->body) : answer.error();
   if (!rules)
-    return failed_request(with, "Failed to retrieve the intentions list", rules.error());
-  if (request.format.is_json())
-    show_json(std::string_view(answer->body), with);
+    return failed_request(ctx, "Failed to retrieve the intentions list", rules.error());
+  if (ctx.is_json())
+    show_json(std::string_view(answer->body), ctx);
   else if (rules->empty())
-    return complain(with, "There are no intentions.", 2);
+    return complain(ctx, "There are no intentions.", 2);
   else
-    with.out(intention_table(*rules));
+    ctx.out(intention_table(*rules));
   return 0;
 }
 
-int get_intention(const command& self, const word_list& args, const terminal& with) {
-  intention_request request;
-  if (const auto done = request.read(self, args, with))
+int get_intention(command_context& ctx) {
+  ctx.add_format_flag();
+  if (const auto done = ctx.parse())
     return *done;
-  const auto& names = request.flags.rest();
+  const auto& names = ctx.flags.rest();
   if (names.empty() || names.size() > 2)
-    return complain(with, "command requires exactly 1 or 2 arguments");
-  const auto found = find_intention(request.client, names);
+    return complain(ctx, "command requires exactly 1 or 2 arguments");
+  const auto found = find_intention(ctx.client, names);
   if (!found)
-    return failed_request(with, "Error reading the intention", found.error());
+    return failed_request(ctx, "Error reading the intention", found.error());
   if (!*found && names.size() == 1)
-    return complain(with, "Intention not found with ID " + go_quote(names[0]));
+    return complain(ctx, "Intention not found with ID " + go_quote(names[0]));
   if (!*found)
-    return complain(with, fmt::format("Intention not found with source {} and destination {}",
-                                      go_quote(names[0]), go_quote(names[1])));
-  with.out(request.format.is_json() ? messages::to_json(**found, true) + "\n"
-                                    : intention_details(**found));
+    return complain(ctx, fmt::format("Intention not found with source {} and destination {}",
+                                     go_quote(names[0]), go_quote(names[1])));
+  ctx.out(ctx.is_json() ? messages::to_json(**found, true) + "\n" : intention_details(**found));
   return 0;
 }
 
@@ -293,80 +277,77 @@ result<http_answer> remove_intention(const api_client& client, const word_list& 
   return client.expect("DELETE", exact_intention_path, pair_query(names[0], names[1]));
 }
 
-int delete_intention(const command& self, const word_list& args, const terminal& with) {
-  api_client client;
-  messages::go_flags flags;
-  client.add_flags(flags);
-  if (const auto done = read_flags(self, flags, args, with))
+int delete_intention(command_context& ctx) {
+  if (const auto done = ctx.parse())
     return *done;
-  if (flags.rest().empty() || flags.rest().size() > 2)
-    return complain(with, "command requires exactly 1 or 2 arguments");
-  client.never_stale();
-  if (const auto deleted = remove_intention(client, flags.rest(), with); !deleted)
-    return failed_request(with, "Error deleting the intention", deleted.error());
-  with.out("Intention deleted.\n");
+  if (ctx.flags.rest().empty() || ctx.flags.rest().size() > 2)
+    return complain(ctx, "command requires exactly 1 or 2 arguments");
+  ctx.client.never_stale();
+  if (const auto deleted = remove_intention(ctx.client, ctx.flags.rest(), ctx); !deleted)
+    return failed_request(ctx, "Error deleting the intention", deleted.error());
+  ctx.out("Intention deleted.\n");
   return 0;
 }
 
-int match_intentions(const command& self, const word_list& args, const terminal& with) {
-  intention_request request;
+int match_intentions(command_context& ctx) {
+  ctx.add_format_flag();
   bool by_source = false;
   bool by_destination = false;
-  request.flags.add("source", &by_source, "Match the service as the source.")
+  ctx.flags.add("source", &by_source, "Match the service as the source.")
       .add("destination", &by_destination,
            "Match the service as the destination. This is the default.");
-  if (const auto done = request.read(self, args, with))
+  if (const auto done = ctx.parse())
     return *done;
-  if (request.flags.rest().size() != 1)
-    return complain(with, "Error: command requires exactly one argument: src or dst");
+  if (ctx.flags.rest().size() != 1)
+    return complain(ctx, "Error: command requires exactly one argument: src or dst");
   if (by_source && by_destination)
-    return complain(with, "Error: only one of -source or -destination may be specified");
-  const auto answer = request.client.expect(
+    return complain(ctx, "Error: only one of -source or -destination may be specified");
+  const auto answer = ctx.client.expect(
       "GET", std::string(intentions_path) + "/match",
-      {{"by", by_source ? "source" : "destination"}, {"name", request.flags.rest()[0]}});
+      {{"by", by_source ? "source" : "destination"}, {"name", ctx.flags.rest()[0]}});
   if (!answer)
-    return failed_request(with, "Error matching the connection", answer.error());
-  if (request.format.is_json()) {
-    show_json(std::string_view(answer->body), with);
+    return failed_request(ctx, "Error matching the connection", answer.error());
+  if (ctx.is_json()) {
+    show_json(std::string_view(answer->body), ctx);
     return 0;
   }
   for (const auto& list : object_of(answer->body)) {
     const auto rules = decode_intentions(boost::json::serialize(list.value()));
     if (!rules)
-      return failed_request(with, "Error matching the connection", rules.error());
+      return failed_request(ctx, "Error matching the connection", rules.error());
     for (const auto& rule : *rules)
-      with.out(intention_summary(rule) + "\n");
+      ctx.out(intention_summary(rule) + "\n");
   }
   return 0;
 }
 
 template <bool explains>
-int check_connection(const command& self, const word_list& args, const terminal& with) {
-  intention_request request;
-  if (const auto done = request.read(self, args, with))
+int check_connection(command_context& ctx) {
+  ctx.add_format_flag();
+  if (const auto done = ctx.parse())
     return *done == 0 ? 0 : check_failed;
-  const auto& names = request.flags.rest();
+  const auto& names = ctx.flags.rest();
   if (names.size() != 2)
-    return complain(with, "Error: command requires exactly two arguments: src and dst",
+    return complain(ctx, "Error: command requires exactly two arguments: src and dst",
                     check_failed);
   auto query = pair_query(names[0], names[1]);
   if (explains)
     query.emplace_back("explain", "");
   const auto answer =
-      request.client.expect("GET", std::string(intentions_path) + "/check", std::move(query));
+      ctx.client.expect("GET", std::string(intentions_path) + "/check", std::move(query));
   messages::IntentionCheck checked;
   const auto read = answer ? messages::from_json(answer->body, checked, {.ignore_unknown = true})
                            : answer.error();
   if (!read) {
-    failed_request(with, "Error checking the connection", read.error());
+    failed_request(ctx, "Error checking the connection", read.error());
     return check_failed;
   }
-  if (request.format.is_json())
-    show_json(std::string_view(answer->body), with);
+  if (ctx.is_json())
+    show_json(std::string_view(answer->body), ctx);
   else if (explains)
-    with.out(decision_explanation(checked));
+    ctx.out(decision_explanation(checked));
   else
-    with.out(checked.allowed() ? "Allowed\n" : "Denied\n");
+    ctx.out(checked.allowed() ? "Allowed\n" : "Denied\n");
   return checked.allowed() ? 0 : 1;
 }
 

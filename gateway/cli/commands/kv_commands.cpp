@@ -6,7 +6,7 @@
 #include <fmt/format.h>
 
 #include "gateway/cli/api_client.hpp"
-#include "gateway/cli/command.hpp"
+#include "gateway/cli/command_context.hpp"
 #include "gateway/cli/commands/kv_import.hpp"
 #include "gateway/cli/commands/kv_target.hpp"
 #include "gateway/cli/json_text.hpp"
@@ -122,12 +122,10 @@ int get_one(const api_client& client, const kv_target& target, const get_options
   return 0;
 }
 
-int kv_get(const command& self, const std::vector<std::string>& args, const terminal& with) {
+int kv_get(command_context& ctx) {
   get_options options;
   kv_argument how;
-  api_client client;
-  messages::go_flags flags;
-  flags.add("base64", &options.base64, "Print values in Base64.")
+  ctx.flags.add("base64", &options.base64, "Print values in Base64.")
       .add("detailed", &options.detailed,
            "Also show each entry's indexes, flags, session and expiration time.")
       .add("keys", &options.keys,
@@ -135,21 +133,20 @@ int kv_get(const command& self, const std::vector<std::string>& args, const term
       .add("recurse", &options.recurse, "Show every entry whose key starts with the prefix.")
       .add("separator", &options.separator,
            "With -keys: list key names only up to this separator.");
-  how.add_flag(flags);
-  client.add_flags(flags);
-  if (const auto done = read_flags(self, flags, args, with))
+  how.add_flag(ctx.flags);
+  if (const auto done = ctx.parse())
     return *done;
   how.is_prefix = options.recurse || options.keys;
-  const auto key = key_argument(flags.rest(), 1, how.is_prefix);
+  const auto key = key_argument(ctx.flags.rest(), 1, how.is_prefix);
   if (!key)
-    return wrong_usage(with, key.error().detail);
-  const auto target = find_kv_target(client, *key, how, with);
+    return wrong_usage(ctx, key.error().detail);
+  const auto target = find_kv_target(ctx.client, *key, how, ctx);
   if (!target)
-    return failed_request(with, "Error querying Consul agent", target.error());
+    return failed_request(ctx, "Error querying Consul agent", target.error());
   if (options.keys)
-    return get_keys(client, *target, options, with);
-  return options.recurse ? get_tree(client, *target, options, with)
-                         : get_one(client, *target, options, with);
+    return get_keys(ctx.client, *target, options, ctx);
+  return options.recurse ? get_tree(ctx.client, *target, options, ctx)
+                         : get_one(ctx.client, *target, options, ctx);
 }
 
 struct put_options {
@@ -178,12 +175,10 @@ std::string accepted_put(const put_options& options, const std::string& key) {
   return (options.release ? "Lock released on: " : "Data written to: ") + key;
 }
 
-int kv_put(const command& self, const std::vector<std::string>& args, const terminal& with) {
+int kv_put(command_context& ctx) {
   put_options options;
   kv_argument how{.action = kv_action::write};
-  api_client client;
-  messages::go_flags flags;
-  flags.add("acquire", &options.acquire, "Acquire the lock on the key. Requires -session.")
+  ctx.flags.add("acquire", &options.acquire, "Acquire the lock on the key. Requires -session.")
       .add("base64", &options.base64, "Decode DATA from Base64.")
       .add("cas", &options.cas,
            "Check-and-set: write only if the key's ModifyIndex equals -modify-index.")
@@ -195,23 +190,22 @@ int kv_put(const command& self, const std::vector<std::string>& args, const term
       .add("session", &options.session, "Session ID for -acquire and -release.")
       .add("ttl", &options.ttl,
            "Delete the key after this time, such as 30s. Default: no expiration.");
-  how.add_flag(flags);
-  client.add_flags(flags);
-  if (const auto done = read_flags(self, flags, args, with))
+  how.add_flag(ctx.flags);
+  if (const auto done = ctx.parse())
     return *done;
-  const auto key = key_argument(flags.rest(), 2, false);
+  const auto key = key_argument(ctx.flags.rest(), 2, false);
   if (!key)
-    return wrong_usage(with, key.error().detail);
+    return wrong_usage(ctx, key.error().detail);
   if ((options.acquire || options.release) && options.session.empty())
-    return wrong_usage(with, fmt::format("Missing -session (required with -{})",
-                                         options.acquire ? "acquire" : "release"));
-  auto data = data_argument(flags.rest().size() > 1 ? flags.rest()[1] : "", with);
+    return wrong_usage(ctx, fmt::format("Missing -session (required with -{})",
+                                        options.acquire ? "acquire" : "release"));
+  auto data = data_argument(ctx.flags.rest().size() > 1 ? ctx.flags.rest()[1] : "", ctx);
   if (!data)
-    return wrong_usage(with, data.error().detail);
+    return wrong_usage(ctx, data.error().detail);
   if (options.base64) {
     auto decoded = messages::decode_base64(*data);
     if (!decoded)
-      return wrong_usage(with, "Cannot base64 decode data");
+      return wrong_usage(ctx, "Cannot base64 decode data");
     data = std::move(*decoded);
   }
   api_client::parameters query;
@@ -225,57 +219,54 @@ int kv_put(const command& self, const std::vector<std::string>& args, const term
     query.emplace_back("release", options.session);
   if (!options.ttl.empty())
     query.emplace_back("ttl", options.ttl);
-  const auto target = find_kv_target(client, *key, how, with);
+  const auto target = find_kv_target(ctx.client, *key, how, ctx);
   if (!target)
-    return failed_request(with, "Error! Failed writing data", target.error());
-  const auto answer = client.expect("PUT", target->path, query, *data);
+    return failed_request(ctx, "Error! Failed writing data", target.error());
+  const auto answer = ctx.client.expect("PUT", target->path, query, *data);
   if (!answer)
-    return failed_request(with, "Error! Failed writing data", answer.error());
+    return failed_request(ctx, "Error! Failed writing data", answer.error());
   if (!answer->body.starts_with("true"))
-    return wrong_usage(with, refused_put(options, target->key));
-  with.out("Success! " + accepted_put(options, target->key) + "\n");
+    return wrong_usage(ctx, refused_put(options, target->key));
+  ctx.out("Success! " + accepted_put(options, target->key) + "\n");
   return 0;
 }
 
-int kv_delete(const command& self, const std::vector<std::string>& args, const terminal& with) {
+int kv_delete(command_context& ctx) {
   bool cas = false;
   bool recurse = false;
   std::uint64_t modify_index = 0;
   kv_argument how{.action = kv_action::remove};
-  api_client client;
-  messages::go_flags flags;
-  flags
+  ctx.flags
       .add("cas", &cas, "Check-and-set: delete only if the key's ModifyIndex equals -modify-index.")
       .add("modify-index", &modify_index, "Expected ModifyIndex for -cas.")
       .add("recurse", &recurse, "Delete every key that starts with the prefix.");
-  how.add_flag(flags);
-  client.add_flags(flags);
-  if (const auto done = read_flags(self, flags, args, with))
+  how.add_flag(ctx.flags);
+  if (const auto done = ctx.parse())
     return *done;
-  const auto key = key_argument(flags.rest(), 1, recurse);
+  const auto key = key_argument(ctx.flags.rest(), 1, recurse);
   if (!key)
-    return wrong_usage(with, key.error().detail);
+    return wrong_usage(ctx, key.error().detail);
   if (cas && recurse)
-    return wrong_usage(with, "Cannot specify both -cas and -recurse!");
+    return wrong_usage(ctx, "Cannot specify both -cas and -recurse!");
   if (cas && modify_index == 0)
-    return wrong_usage(with, "Must specify a -modify-index greater than 0 with -cas!");
+    return wrong_usage(ctx, "Must specify a -modify-index greater than 0 with -cas!");
   api_client::parameters query;
   if (cas)
     query.emplace_back("cas", std::to_string(modify_index));
   if (recurse)
     query.emplace_back("recurse", "");
   how.is_prefix = recurse;
-  const auto target = find_kv_target(client, *key, how, with);
+  const auto target = find_kv_target(ctx.client, *key, how, ctx);
   if (!target)
-    return failed_request(with, "Error! Did not delete key " + *key, target.error());
-  const auto answer = client.expect("DELETE", target->path, query);
+    return failed_request(ctx, "Error! Did not delete key " + *key, target.error());
+  const auto answer = ctx.client.expect("DELETE", target->path, query);
   if (!answer)
-    return failed_request(with, fmt::format("Error! Did not delete key {}", target->key),
+    return failed_request(ctx, fmt::format("Error! Did not delete key {}", target->key),
                           answer.error());
   if (!answer->body.starts_with("true"))
-    return wrong_usage(with, fmt::format("Did not delete key {}: CAS failed", target->key));
-  with.out((recurse ? "Success! Deleted keys with prefix: " : "Success! Deleted key: ") +
-           target->key + "\n");
+    return wrong_usage(ctx, fmt::format("Did not delete key {}: CAS failed", target->key));
+  ctx.out((recurse ? "Success! Deleted keys with prefix: " : "Success! Deleted key: ") +
+          target->key + "\n");
   return 0;
 }
 
@@ -291,27 +282,24 @@ std::string exported(const json::object& entry) {
                      json::serialize(json::string(text_at(entry, "Value"))));
 }
 
-int kv_export(const command& self, const std::vector<std::string>& args, const terminal& with) {
+int kv_export(command_context& ctx) {
   kv_argument how{.is_prefix = true};
-  api_client client;
-  messages::go_flags flags;
-  how.add_flag(flags);
-  client.add_flags(flags);
-  if (const auto done = read_flags(self, flags, args, with))
+  how.add_flag(ctx.flags);
+  if (const auto done = ctx.parse())
     return *done;
-  const auto prefix = key_argument(flags.rest(), 1, true);
+  const auto prefix = key_argument(ctx.flags.rest(), 1, true);
   if (!prefix)
-    return wrong_usage(with, prefix.error().detail);
-  const auto target = find_kv_target(client, *prefix, how, with);
+    return wrong_usage(ctx, prefix.error().detail);
+  const auto target = find_kv_target(ctx.client, *prefix, how, ctx);
   if (!target)
-    return failed_request(with, "Error querying Consul agent", target.error());
-  const auto answer = client.expect("GET", target->path, {{"recurse", ""}}, {}, {200, 404});
+    return failed_request(ctx, "Error querying Consul agent", target.error());
+  const auto answer = ctx.client.expect("GET", target->path, {{"recurse", ""}}, {}, {200, 404});
   if (!answer)
-    return failed_request(with, "Error querying Consul agent", answer.error());
+    return failed_request(ctx, "Error querying Consul agent", answer.error());
   std::string rows;
   for (const auto& each : elements(answer->status == 200 ? answer->body : "[]"))
     rows += (rows.empty() ? "" : ",\n") + exported(each.as_object());
-  with.out(rows.empty() ? "[]\n" : "[\n" + rows + "\n]\n");
+  ctx.out(rows.empty() ? "[]\n" : "[\n" + rows + "\n]\n");
   return 0;
 }
 

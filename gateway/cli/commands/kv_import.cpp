@@ -10,6 +10,7 @@
 #include "actors/runtime/outside.hpp"
 #include "actors/runtime/text_file.hpp"
 #include "gateway/cli/api_client.hpp"
+#include "gateway/cli/command_context.hpp"
 #include "gateway/cli/json_text.hpp"
 #include "gateway/http/exact_name.hpp"
 #include "messages/go_compat/go_duration.hpp"
@@ -149,29 +150,26 @@ int write_all(const api_client& client, const std::vector<KvEntry>& entries,
 
 }  // namespace
 
-int kv_import(const command& self, const std::vector<std::string>& args, const terminal& with) {
+int kv_import(command_context& ctx) {
   std::string prefix;
-  api_client client;
-  messages::go_flags flags;
-  flags.add("prefix", &prefix, "Prefix to prepend to every imported key.");
-  client.add_flags(flags);
-  if (const auto done = read_flags(self, flags, args, with))
+  ctx.flags.add("prefix", &prefix, "Prefix to prepend to every imported key.");
+  if (const auto done = ctx.parse())
     return *done;
-  const auto& words = flags.rest();
+  const auto& words = ctx.flags.rest();
   if (words.empty())
-    return wrong_usage(with, "Missing DATA argument");
+    return wrong_usage(ctx, "Missing DATA argument");
   if (words.size() > 1)
-    return wrong_usage(with, fmt::format("Too many arguments (expected 1, got {})", words.size()));
+    return wrong_usage(ctx, fmt::format("Too many arguments (expected 1, got {})", words.size()));
   const bool from_file = words.front().starts_with('@');
   const auto name = from_file ? words.front().substr(1) : std::string("data");
-  auto data = data_argument(words.front(), with);
+  auto data = data_argument(words.front(), ctx);
   const auto text = data ? actors::decode_text(name, std::move(*data)) : data;
   if (!text)
-    return wrong_usage(with, text.error().detail);
-  const auto entries = parse_entries(*text, with);
+    return wrong_usage(ctx, text.error().detail);
+  const auto entries = parse_entries(*text, ctx);
   if (!entries)
-    return wrong_usage(with, fmt::format("Cannot unmarshal {}: {}", name, entries.error().detail));
-  return write_all(client, *entries, prefix, with);
+    return wrong_usage(ctx, fmt::format("Cannot unmarshal {}: {}", name, entries.error().detail));
+  return write_all(ctx.client, *entries, prefix, ctx);
 }
 
 }  // namespace troupe::gateway::cli

@@ -5,11 +5,12 @@
 #include <vector>
 
 #include "gateway/cli/command.hpp"
+#include "gateway/cli/command_context.hpp"
 
 namespace troupe::gateway::cli {
 
 // Nothing is written of data that is not sound as a whole. What the agent then refuses is named,
 // and the rest is written all the same.
-int kv_import(const command& self, const std::vector<std::string>& args, const terminal& with);
+int kv_import(command_context& ctx);
 
 }  // namespace troupe::gateway::cli

@@ -5,7 +5,7 @@
 #include <fmt/format.h>
 
 #include "gateway/cli/api_client.hpp"
-#include "gateway/cli/command.hpp"
+#include "gateway/cli/command_context.hpp"
 #include "gateway/cli/commands/lock_holder.hpp"
 #include "gateway/cli/commands/lock_job.hpp"
 #include "gateway/cli/json_text.hpp"
@@ -160,29 +160,26 @@ class locked_run {
   lock_holder holder_;
 };
 
-int lock(const command& self, const std::vector<std::string>& args, const terminal& with) {
+int lock(command_context& ctx) {
   lock_wishes wanted;
-  api_client client;
-  messages::go_flags flags;
-  wanted.add_flags(flags);
-  client.add_flags(flags);
-  if (const auto done = read_flags(self, flags, args, with))
+  wanted.add_flags(ctx.flags);
+  if (const auto done = ctx.parse())
     return *done;
-  auto words = flags.rest();
+  auto words = ctx.flags.rest();
   if (const auto fault = wanted.fault(words); !fault.empty())
-    return wrong_words(self, flags, fault, with);
+    return ctx.usage_error(fault);
   const auto prefix = words.front().substr(words.front().starts_with('/') ? 1 : 0);
   words.erase(words.begin());
   if (prefix.empty() && wanted.limit > 1)
-    return failed_request(with, "Lock setup failed",
+    return failed_request(ctx, "Lock setup failed",
                           {messages::errc::bad_request, "missing prefix"});
-  client.never_stale();
-  if (const auto self_seen = client.expect("GET", "/v1/agent/self"); !self_seen)
-    return failed_request(with, "Error querying Consul agent", self_seen.error());
+  ctx.client.never_stale();
+  if (const auto self_seen = ctx.client.expect("GET", "/v1/agent/self"); !self_seen)
+    return failed_request(ctx, "Error querying Consul agent", self_seen.error());
   const auto name = wanted.session_name.empty()
                         ? fmt::format("Consul lock for '{}' at '{}'", fmt::join(words, " "), prefix)
                         : wanted.session_name;
-  return locked_run(client, wanted, prefix, std::move(words), with).carry_out(name);
+  return locked_run(ctx.client, wanted, prefix, std::move(words), ctx).carry_out(name);
 }
 
 }  // namespace

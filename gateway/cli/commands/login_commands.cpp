@@ -7,6 +7,7 @@
 
 #include <fmt/format.h>
 
+#include "gateway/cli/command_context.hpp"
 #include "gateway/cli/commands/acl_parts.hpp"
 #include "gateway/cli/owner_file.hpp"
 #include "messages/hcl/parse_options.hpp"
@@ -87,41 +88,41 @@ struct auth_method_given {
   }
 };
 
-int create_auth_method(const command& self, const texts& args, const terminal& with) {
-  acl_request request(self, with);
+int create_auth_method(command_context& ctx) {
+  acl_request request(ctx);
   request.add_meta();
   auth_method_given given;
-  given.add_flags(request.flags, true);
-  if (const auto done = request.read(args))
+  given.add_flags(ctx.flags, true);
+  if (const auto done = request.parse())
     return *done;
   if (given.name.empty() || !given.type)
-    return request.misused("Missing required '-name' or '-type' flag");
+    return ctx.fail("Missing required '-name' or '-type' flag");
   json::object body{{"Name", given.name}};
-  if (auto taken = given.apply_to(body, with); !taken)
-    return request.misused("Error loading configuration: " + taken.error().detail);
+  if (auto taken = given.apply_to(body, ctx); !taken)
+    return ctx.fail("Error loading configuration: " + taken.error().detail);
   return request.send("PUT", "/v1/acl/auth-method", json::serialize(body),
                       "Failed to create new auth method", show_plain);
 }
 
-int update_auth_method(const command& self, const texts& args, const terminal& with) {
-  acl_request request(self, with);
+int update_auth_method(command_context& ctx) {
+  acl_request request(ctx);
   request.add_meta();
   auth_method_given given;
   bool no_merge = false;
-  given.add_flags(request.flags, false);
-  request.flags.add("no-merge", &no_merge, "Clear the fields that are not specified.");
-  if (const auto done = request.read(args))
+  given.add_flags(ctx.flags, false);
+  ctx.flags.add("no-merge", &no_merge, "Clear the fields that are not specified.");
+  if (const auto done = request.parse())
     return *done;
   if (given.name.empty())
-    return request.misused("Must specify the -name parameter");
+    return ctx.fail("Must specify the -name parameter");
   const auto path = "/v1/acl/auth-method/" + escape(given.name, false);
   auto body = request.present(path);
   if (!body)
-    return failed_request(with, "Error when retrieving current auth method", body.error());
+    return failed_request(ctx, "Error when retrieving current auth method", body.error());
   if (no_merge)
     *body = json::object{{"Name", given.name}, {"Type", text_at(*body, "Type")}};
-  if (auto taken = given.apply_to(*body, with); !taken)
-    return request.misused("Error loading configuration: " + taken.error().detail);
+  if (auto taken = given.apply_to(*body, ctx); !taken)
+    return ctx.fail("Error loading configuration: " + taken.error().detail);
   return request.send("PUT", path, json::serialize(*body), "Error updating auth method",
                       show_plain);
 }
@@ -163,12 +164,12 @@ struct binding_rule_given {
   }
 };
 
-int create_binding_rule(const command& self, const texts& args, const terminal& with) {
-  acl_request request(self, with);
+int create_binding_rule(command_context& ctx) {
+  acl_request request(ctx);
   request.add_meta();
   binding_rule_given given;
-  given.add_flags(request.flags, true);
-  if (const auto done = request.read(args))
+  given.add_flags(ctx.flags, true);
+  if (const auto done = request.parse())
     return *done;
   json::object body{{"AuthMethod", given.method}};
   given.apply_to(body);
@@ -176,26 +177,26 @@ int create_binding_rule(const command& self, const texts& args, const terminal& 
                       "Failed to create new binding rule", show_plain);
 }
 
-int update_binding_rule(const command& self, const texts& args, const terminal& with) {
-  acl_request request(self, with);
+int update_binding_rule(command_context& ctx) {
+  acl_request request(ctx);
   request.add_meta();
   binding_rule_given given;
   std::string id;
   bool no_merge = false;
-  given.add_flags(request.flags, false);
-  request.flags.add("id", &id, "ID or unique ID prefix of the binding rule. Required.")
+  given.add_flags(ctx.flags, false);
+  ctx.flags.add("id", &id, "ID or unique ID prefix of the binding rule. Required.")
       .add("no-merge", &no_merge, "Clear the fields that are not specified.");
-  if (const auto done = request.read(args))
+  if (const auto done = request.parse())
     return *done;
   if (id.empty())
-    return request.misused("Must specify the -id parameter");
+    return ctx.fail("Must specify the -id parameter");
   const auto full_id = request.id_of(binding_rule_kind, id);
   if (!full_id)
-    return failed_request(with, "Error determining binding rule ID", full_id.error());
+    return failed_request(ctx, "Error determining binding rule ID", full_id.error());
   const auto path = "/v1/acl/binding-rule/" + escape(*full_id, false);
   auto body = request.present(path);
   if (!body)
-    return failed_request(with, "Error when retrieving current binding rule", body.error());
+    return failed_request(ctx, "Error when retrieving current binding rule", body.error());
   if (no_merge)
     *body = json::object{{"ID", *full_id}, {"AuthMethod", text_at(*body, "AuthMethod")}};
   given.apply_to(*body);
@@ -203,19 +204,19 @@ int update_binding_rule(const command& self, const texts& args, const terminal& 
                       show_plain);
 }
 
-int list_binding_rules(const command& self, const texts& args, const terminal& with) {
-  acl_request request(self, with);
+int list_binding_rules(command_context& ctx) {
+  acl_request request(ctx);
   request.add_meta();
   std::string method;
-  request.flags.add("method", &method, "List only the rules of this auth method.");
-  if (const auto done = request.read(args))
+  ctx.flags.add("method", &method, "List only the rules of this auth method.");
+  if (const auto done = request.parse())
     return *done;
   api_client::parameters query;
   if (!method.empty())
     query.emplace_back("authmethod", method);
-  const auto response = request.client.expect("GET", binding_rule_kind.list_path, std::move(query));
+  const auto response = ctx.client.expect("GET", binding_rule_kind.list_path, std::move(query));
   if (!response)
-    return failed_request(with, "Failed to retrieve the list", response.error());
+    return failed_request(ctx, "Failed to retrieve the list", response.error());
   return request.show(response->body, show_plain);
 }
 
@@ -240,41 +241,39 @@ messages::result<std::string> row_key(const acl_request& request, const kind_of_
 }
 
 template <const kind_of_row* kind>
-int read_one(const command& self, const texts& args, const terminal& with) {
-  acl_request request(self, with);
+int read_one(command_context& ctx) {
+  acl_request request(ctx);
   request.add_meta();
   std::string which;
-  request.flags.add(kind->flag, &which,
-                    fmt::format("The {}'s {}. Required.", kind->what, kind->label));
-  if (const auto done = request.read(args))
+  ctx.flags.add(kind->flag, &which, fmt::format("The {}'s {}. Required.", kind->what, kind->label));
+  if (const auto done = request.parse())
     return *done;
   if (which.empty())
-    return request.misused(fmt::format("Must specify the -{} parameter", kind->flag));
+    return ctx.fail(fmt::format("Must specify the -{} parameter", kind->flag));
   const auto key = row_key(request, *kind, which);
   if (!key)
-    return failed_request(with, fmt::format("Error determining {} ID", kind->what), key.error());
+    return failed_request(ctx, fmt::format("Error determining {} ID", kind->what), key.error());
   return request.send("GET", kind->path + escape(*key, false), {},
                       fmt::format("Error reading {}", kind->what), show_plain);
 }
 
 template <const kind_of_row* kind>
-int delete_one(const command& self, const texts& args, const terminal& with) {
-  acl_request request(self, with, acl_request::format_unused);
+int delete_one(command_context& ctx) {
+  acl_request request(ctx, acl_request::format_unused);
   std::string which;
-  request.flags.add(kind->flag, &which,
-                    fmt::format("The {}'s {}. Required.", kind->what, kind->label));
-  if (const auto done = request.read(args))
+  ctx.flags.add(kind->flag, &which, fmt::format("The {}'s {}. Required.", kind->what, kind->label));
+  if (const auto done = request.parse())
     return *done;
   if (which.empty())
-    return request.misused(fmt::format("Must specify the -{} parameter", kind->flag));
+    return ctx.fail(fmt::format("Must specify the -{} parameter", kind->flag));
   const auto key = row_key(request, *kind, which);
   if (!key)
-    return failed_request(with, fmt::format("Error determining {} ID", kind->what), key.error());
-  const auto gone = request.client.expect("DELETE", kind->path + escape(*key, false));
+    return failed_request(ctx, fmt::format("Error determining {} ID", kind->what), key.error());
+  const auto gone = ctx.client.expect("DELETE", kind->path + escape(*key, false));
   if (!gone)
-    return failed_request(with, fmt::format("Error deleting {} \"{}\"", kind->what, *key),
+    return failed_request(ctx, fmt::format("Error deleting {} \"{}\"", kind->what, *key),
                           gone.error());
-  with.out(fmt::format("{} \"{}\" deleted successfully\n", kind->title, *key));
+  ctx.out(fmt::format("{} \"{}\" deleted successfully\n", kind->title, *key));
   return 0;
 }
 
@@ -298,37 +297,37 @@ struct aws_login_flags {
   }
 };
 
-int log_in(const command& self, const texts& args, const terminal& with) {
-  acl_request request(self, with, acl_request::format_unused);
+int log_in(command_context& ctx) {
+  acl_request request(ctx, acl_request::format_unused);
   std::string method;
   std::string bearer;
   std::string sink;
   std::string type;
   aws_login_flags aws;
-  aws.add_flags(request.flags);
+  aws.add_flags(ctx.flags);
   std::map<std::string, std::string> meta;
-  request.flags.add("method", &method, "Name of the auth method to log in with. Required.")
+  ctx.flags.add("method", &method, "Name of the auth method to log in with. Required.")
       .add("type", &type, "Type of the auth method: jwt or kubernetes. Optional.")
       .add("bearer-token-file", &bearer,
            "File that contains the bearer token (a JWT) to authenticate with. Required.")
       .add("token-sink-file", &sink, "File to write the new token's secret ID to. Required.")
       .add("meta", &meta, "Metadata to record in the new token, as key=value. Can be repeated.");
-  if (const auto done = request.read(args))
+  if (const auto done = request.parse())
     return *done;
   if (aws.any())
     type = "aws-iam";
   if (!type.empty() && type != "jwt" && type != "kubernetes")
-    return request.misused(
+    return ctx.fail(
         fmt::format("Login of type \"{}\" is not supported; use a jwt or kubernetes auth method "
                     "with -bearer-token-file",
                     type));
   if (method.empty() || bearer.empty() || sink.empty())
-    return request.misused(
+    return ctx.fail(
         "Missing required '-method', '-bearer-token-file' or '-token-sink-file' "
         "flag");
-  auto shown = text_argument("@" + bearer, with);
+  auto shown = text_argument("@" + bearer, ctx);
   if (!shown)
-    return request.misused("Error reading bearer token: " + shown.error().detail);
+    return ctx.fail("Error reading bearer token: " + shown.error().detail);
   while (!shown->empty() && (shown->back() == '\n' || shown->back() == '\r'))
     shown->pop_back();
   json::object body{{"AuthMethod", method}, {"BearerToken", *shown}};
@@ -336,20 +335,20 @@ int log_in(const command& self, const texts& args, const terminal& with) {
   for (const auto& [key, value] : meta)
     says[key] = value;
   body["Meta"] = std::move(says);
-  const auto made = request.client.expect("POST", "/v1/acl/login", {}, json::serialize(body));
+  const auto made = ctx.client.expect("POST", "/v1/acl/login", {}, json::serialize(body));
   if (!made)
-    return failed_request(with, "Error logging in", made.error());
+    return failed_request(ctx, "Error logging in", made.error());
   if (auto kept = write_for_owner(sink, text_at(object_of(made->body), "SecretID")); !kept)
-    return failed_request(with, "Error writing token to file sink", kept.error());
+    return failed_request(ctx, "Error writing token to file sink", kept.error());
   return 0;
 }
 
-int log_out(const command& self, const texts& args, const terminal& with) {
-  acl_request request(self, with, acl_request::format_unused);
-  if (const auto done = request.read(args))
+int log_out(command_context& ctx) {
+  acl_request request(ctx, acl_request::format_unused);
+  if (const auto done = request.parse())
     return *done;
-  const auto gone = request.client.expect("POST", "/v1/acl/logout");
-  return gone ? 0 : failed_request(with, "Error destroying token", gone.error());
+  const auto gone = ctx.client.expect("POST", "/v1/acl/logout");
+  return gone ? 0 : failed_request(ctx, "Error destroying token", gone.error());
 }
 
 }  // namespace

@@ -2,7 +2,7 @@
 #include <fmt/format.h>
 
 #include "gateway/cli/api_client.hpp"
-#include "gateway/cli/command.hpp"
+#include "gateway/cli/command_context.hpp"
 #include "gateway/cli/json_text.hpp"
 #include "gateway/cli/output_format.hpp"
 #include "messages/go_compat/go_quote.hpp"
@@ -20,7 +20,6 @@ struct maintenance_options {
   std::string reason;
   std::string service;
   std::string node;  // empty: the agent's
-  output_format format;
 };
 
 std::string misuse_of_maint(const maintenance_options& options) {
@@ -57,23 +56,22 @@ boost::json::object checks_of_node(std::string_view answer) {
   return checks;
 }
 
-int list_maintenance(const api_client& client, const maintenance_options& options,
-                     const terminal& with) {
+int list_maintenance(const maintenance_options& options, const command_context& ctx) {
   const bool is_own = options.node.empty();
-  const auto answer = client.expect(
+  const auto answer = ctx.client.expect(
       "GET", is_own ? "/v1/agent/checks" : "/v1/health/node/" + escape(options.node, false));
   if (!answer)
-    return failed_request(with, "Error getting checks", answer.error());
+    return failed_request(ctx, "Error getting checks", answer.error());
   boost::json::object found;
   for (const auto& each : is_own ? object_of(answer->body) : checks_of_node(answer->body)) {
     const std::string_view id = each.key();
     if (id == node_check || id.starts_with(service_checks))
       found[each.key()] = each.value();
   }
-  if (options.format.is_json())
-    show_json(found, with);
+  if (ctx.is_json())
+    show_json(found, ctx);
   else
-    with.out(maintenance_text(found));
+    ctx.out(maintenance_text(found));
   return 0;
 }
 
@@ -102,12 +100,10 @@ int change_maintenance(const api_client& client, const maintenance_options& opti
   return 0;
 }
 
-int maint(const command& self, const std::vector<std::string>& args, const terminal& with) {
+int maint(command_context& ctx) {
   maintenance_options options;
-  api_client client;
-  messages::go_flags flags;
-  options.format.add_flag(flags, "Output format of the list: pretty or json.");
-  flags.add("disable", &options.disable, "Disable maintenance mode.")
+  ctx.add_format_flag("Output format of the list: pretty or json.");
+  ctx.flags.add("disable", &options.disable, "Disable maintenance mode.")
       .add("enable", &options.enable, "Enable maintenance mode.")
       .add("node", &options.node,
            "Name of the node. An offline node applies the change when it returns. Default: the "
@@ -116,15 +112,12 @@ int maint(const command& self, const std::vector<std::string>& args, const termi
            "With -enable: the reason, which is stored in the maintenance check's notes.")
       .add("service", &options.service,
            "ID of a service instance on the node. Default: the whole node.");
-  client.add_flags(flags);
-  if (const auto done = options.format.read_flags(self, flags, args, with))
+  if (const auto done = ctx.parse())
     return *done;
-  if (const auto why = misuse_of_maint(options); !why.empty()) {
-    with.err(why + "\n");
-    return 1;
-  }
-  return options.enable || options.disable ? change_maintenance(client, options, with)
-                                           : list_maintenance(client, options, with);
+  if (const auto why = misuse_of_maint(options); !why.empty())
+    return ctx.fail(why);
+  return options.enable || options.disable ? change_maintenance(ctx.client, options, ctx)
+                                           : list_maintenance(options, ctx);
 }
 
 }  // namespace

@@ -2,6 +2,7 @@
 
 #include <sstream>
 
+#include "gateway/cli/command_context.hpp"
 #include "gateway/ui/page.hpp"
 #include "messages/go_compat/go_quote.hpp"
 #include "messages/text/ascii.hpp"
@@ -40,23 +41,20 @@ std::string manual_section(std::string_view page, std::string_view anchor) {
   return section;
 }
 
-int print_manual(const command& self, const std::vector<std::string>& args, const terminal& with) {
-  messages::go_flags flags;
-  if (const auto done = read_flags(self, flags, args, with))
+int print_manual(command_context& ctx) {
+  if (const auto done = ctx.parse_without_client())
     return *done;
-  if (flags.rest().size() > 1)
-    return wrong_words(self, flags, "manual takes at most one page", with);
-  const std::string wanted = flags.rest().empty() ? "README" : flags.rest().front();
+  if (ctx.flags.rest().size() > 1)
+    return ctx.usage_error("manual takes at most one page");
+  const std::string wanted = ctx.flags.rest().empty() ? "README" : ctx.flags.rest().front();
   const auto name = wanted.substr(0, wanted.find('#'));
   const auto page = ui::find_manual_page(name.ends_with(".md") ? name : name + ".md").value_or("");
   const auto text =
       name == wanted ? std::string(page) : manual_section(page, wanted.substr(name.size() + 1));
-  if (text.empty()) {
-    with.err("The manual has no " + messages::go_quote(wanted) + ". `" + with.program +
-             " manual` lists its pages.\n");
-    return 1;
-  }
-  with.out(text);
+  if (text.empty())
+    return ctx.fail("The manual has no " + messages::go_quote(wanted) + ". `" + ctx.program +
+                    " manual` lists its pages.");
+  ctx.out(text);
   return 0;
 }
 

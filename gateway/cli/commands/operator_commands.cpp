@@ -5,7 +5,7 @@
 #include <fmt/format.h>
 
 #include "gateway/cli/api_client.hpp"
-#include "gateway/cli/command.hpp"
+#include "gateway/cli/command_context.hpp"
 #include "gateway/cli/json_text.hpp"
 #include "gateway/cli/output_format.hpp"
 #include "gateway/cli/table.hpp"
@@ -66,22 +66,18 @@ std::string table_of_peers(const json::array& servers) {
   return table(rows);
 }
 
-int list_peers(const command& self, const std::vector<std::string>& args, const terminal& with) {
-  output_format format;
-  api_client client;
-  messages::go_flags flags;
-  format.add_flag(flags);
-  client.add_flags(flags);
-  if (const auto done = format.read_flags(self, flags, args, with))
+int list_peers(command_context& ctx) {
+  ctx.add_format_flag();
+  if (const auto done = ctx.parse())
     return *done;
-  const auto answer = client.expect("GET", "/v1/operator/raft/configuration");
+  const auto answer = ctx.client.expect("GET", "/v1/operator/raft/configuration");
   if (!answer)
-    return failed_request(with, "Error getting peers: Failed to retrieve raft configuration",
+    return failed_request(ctx, "Error getting peers: Failed to retrieve raft configuration",
                           answer.error());
-  if (format.is_json())
-    show_json(answer->body, with);
+  if (ctx.is_json())
+    show_json(answer->body, ctx);
   else
-    with.out(table_of_peers(array_at(object_of(answer->body), "Servers")));
+    ctx.out(table_of_peers(array_at(object_of(answer->body), "Servers")));
   return 0;
 }
 
@@ -91,92 +87,77 @@ std::string misuse_of_remove(const std::string& address, const std::string& id) 
   return address.empty() || id.empty() ? "" : "cannot give both an address and id";
 }
 
-int remove_peer(const command& self, const std::vector<std::string>& args, const terminal& with) {
+int remove_peer(command_context& ctx) {
   std::string address;
   std::string id;
   bool force = false;
-  api_client client;
-  messages::go_flags flags;
-  flags.add("address", &address, "Raft address of the server as IP:port, as shown by list-peers.")
+  ctx.flags
+      .add("address", &address, "Raft address of the server as IP:port, as shown by list-peers.")
       .add("id", &id, "ID of the server, as shown by list-peers.")
       .add("force", &force, "Remove the server even if the cluster then loses its quorum.");
-  client.add_flags(flags);
-  if (const auto done = read_flags(self, flags, args, with))
+  if (const auto done = ctx.parse())
     return *done;
-  if (const auto why = misuse_of_remove(address, id); !why.empty()) {
-    with.err(fmt::format("Error removing peer: {}\n", why));
-    return 1;
-  }
+  if (const auto why = misuse_of_remove(address, id); !why.empty())
+    return ctx.fail(fmt::format("Error removing peer: {}", why));
   const bool by_address = !address.empty();
   api_client::parameters query{{by_address ? "address" : "id", by_address ? address : id}};
   if (force)
     query.emplace_back("force", "true");
-  const auto answer = client.expect("DELETE", "/v1/operator/raft/peer", query);
+  const auto answer = ctx.client.expect("DELETE", "/v1/operator/raft/peer", query);
   if (!answer)
-    return failed_request(with, "Error removing peer", answer.error());
-  with.out(by_address ? fmt::format("Removed peer with address {}\n", messages::go_quote(address))
-                      : fmt::format("Removed peer with id {}\n", messages::go_quote(id)));
+    return failed_request(ctx, "Error removing peer", answer.error());
+  ctx.out(by_address ? fmt::format("Removed peer with address {}\n", messages::go_quote(address))
+                     : fmt::format("Removed peer with id {}\n", messages::go_quote(id)));
   return 0;
 }
 
-int transfer_leader(const command& self, const std::vector<std::string>& args,
-                    const terminal& with) {
+int transfer_leader(command_context& ctx) {
   std::string id;
-  api_client client;
-  messages::go_flags flags;
-  flags.add("id", &id,
-            "ID of the server to become the leader. Default: the most up-to-date voter.");
-  client.add_flags(flags);
-  if (const auto done = read_flags(self, flags, args, with))
+  ctx.flags.add("id", &id,
+                "ID of the server to become the leader. Default: the most up-to-date voter.");
+  if (const auto done = ctx.parse())
     return *done;
   api_client::parameters query;
   if (!id.empty())
     query.emplace_back("id", id);
-  const auto answer = client.expect("POST", "/v1/operator/raft/transfer-leader", query);
+  const auto answer = ctx.client.expect("POST", "/v1/operator/raft/transfer-leader", query);
   if (!answer) {
     // The missing colon and letter are what scripts know.
-    with.err(fmt::format("Error transfering leadership: Failed to transfer leadership {}\n",
-                         answer.error().detail));
+    ctx.err(fmt::format("Error transfering leadership: Failed to transfer leadership {}\n",
+                        answer.error().detail));
     return 1;
   }
-  if (!bool_at(object_of(answer->body), "Success")) {
-    with.err("Error transfering leadership: Failed to transfer leadership\n");
-    return 1;
-  }
-  with.out("Success\n");
+  if (!bool_at(object_of(answer->body), "Success"))
+    return ctx.fail("Error transfering leadership: Failed to transfer leadership");
+  ctx.out("Success\n");
   return 0;
 }
 
 // -- operator autopilot, configuration -------------------------------------------------
 
-int get_config(const command& self, const std::vector<std::string>& args, const terminal& with) {
-  output_format format;
-  api_client client;
-  messages::go_flags flags;
-  format.add_flag(flags);
-  client.add_flags(flags);
-  if (const auto done = format.read_flags(self, flags, args, with))
+int get_config(command_context& ctx) {
+  ctx.add_format_flag();
+  if (const auto done = ctx.parse())
     return *done;
-  const auto answer = client.expect("GET", configuration_path);
+  const auto answer = ctx.client.expect("GET", configuration_path);
   if (!answer)
-    return failed_request(with, "Error querying Autopilot configuration", answer.error());
-  if (format.is_json()) {
-    show_json(answer->body, with);
+    return failed_request(ctx, "Error querying Autopilot configuration", answer.error());
+  if (ctx.is_json()) {
+    show_json(answer->body, ctx);
     return 0;
   }
   const auto rules = object_of(answer->body);
   const auto quoted = [&](std::string_view name) {
     return messages::go_quote(text_at(rules, name));
   };
-  with.out(
-      fmt::format("CleanupDeadServers = {}\n", bool_at(rules, "CleanupDeadServers")) +
-      fmt::format("LastContactThreshold = {}\n", text_at(rules, "LastContactThreshold")) +
-      fmt::format("MaxTrailingLogs = {}\n", number_at(rules, "MaxTrailingLogs")) +
-      fmt::format("MinQuorum = {}\n", number_at(rules, "MinQuorum")) +
-      fmt::format("ServerStabilizationTime = {}\n", text_at(rules, "ServerStabilizationTime")) +
-      fmt::format("RedundancyZoneTag = {}\n", quoted("RedundancyZoneTag")) +
-      fmt::format("DisableUpgradeMigration = {}\n", bool_at(rules, "DisableUpgradeMigration")) +
-      fmt::format("UpgradeVersionTag = {}\n", quoted("UpgradeVersionTag")));
+  ctx.out(fmt::format("CleanupDeadServers = {}\n", bool_at(rules, "CleanupDeadServers")) +
+          fmt::format("LastContactThreshold = {}\n", text_at(rules, "LastContactThreshold")) +
+          fmt::format("MaxTrailingLogs = {}\n", number_at(rules, "MaxTrailingLogs")) +
+          fmt::format("MinQuorum = {}\n", number_at(rules, "MinQuorum")) +
+          fmt::format("ServerStabilizationTime = {}\n", text_at(rules, "ServerStabilizationTime")) +
+          fmt::format("RedundancyZoneTag = {}\n", quoted("RedundancyZoneTag")) +
+          fmt::format("DisableUpgradeMigration = {}\n", bool_at(rules, "DisableUpgradeMigration")) +
+          fmt::format("UpgradeVersionTag = {}\n", quoted("UpgradeVersionTag")));
   return 0;
 }
 
@@ -233,30 +214,27 @@ struct rule_changes {
   }
 };
 
-int set_config(const command& self, const std::vector<std::string>& args, const terminal& with) {
+int set_config(command_context& ctx) {
   rule_changes changes;
-  api_client client;
-  messages::go_flags flags;
-  changes.add_flags(flags);
-  client.add_flags(flags);
-  if (const auto done = read_flags(self, flags, args, with))
+  changes.add_flags(ctx.flags);
+  if (const auto done = ctx.parse())
     return *done;
-  const auto current = client.expect("GET", configuration_path);
+  const auto current = ctx.client.expect("GET", configuration_path);
   if (!current)
-    return failed_request(with, "Error querying Autopilot configuration", current.error());
+    return failed_request(ctx, "Error querying Autopilot configuration", current.error());
   auto rules = object_of(current->body);
   changes.apply_to(rules);
   // Not over what somebody else has changed since.
   const auto answer =
-      client.expect("PUT", configuration_path, {{"cas", number_at(rules, "ModifyIndex")}},
-                    json::serialize(rules));
+      ctx.client.expect("PUT", configuration_path, {{"cas", number_at(rules, "ModifyIndex")}},
+                        json::serialize(rules));
   if (!answer)
-    return failed_request(with, "Error setting Autopilot configuration", answer.error());
+    return failed_request(ctx, "Error setting Autopilot configuration", answer.error());
   if (answer->body.find("true") == std::string::npos) {
-    with.out("Configuration could not be atomically updated, please try again\n");
+    ctx.out("Configuration could not be atomically updated, please try again\n");
     return 1;
   }
-  with.out("Configuration updated!\n");
+  ctx.out("Configuration updated!\n");
   return 0;
 }
 
@@ -335,73 +313,58 @@ std::string text_of_state(const json::object& state, const json::object& version
   return out;
 }
 
-int state(const command& self, const std::vector<std::string>& args, const terminal& with) {
-  output_format format;
-  api_client client;
-  messages::go_flags flags;
-  format.add_flag(flags);
-  client.add_flags(flags);
-  if (const auto done = format.read_flags(self, flags, args, with))
+int state(command_context& ctx) {
+  ctx.add_format_flag();
+  if (const auto done = ctx.parse())
     return *done;
-  const auto answer = client.expect("GET", "/v1/operator/autopilot/state");
+  const auto answer = ctx.client.expect("GET", "/v1/operator/autopilot/state");
   if (!answer)
-    return failed_request(with, "Error querying Autopilot state", answer.error());
-  if (format.is_json())
-    show_json(answer->body, with);
+    return failed_request(ctx, "Error querying Autopilot state", answer.error());
+  if (ctx.is_json())
+    show_json(answer->body, ctx);
   else
-    with.out(text_of_state(object_of(answer->body), troupe_versions(client)) + "\n");
+    ctx.out(text_of_state(object_of(answer->body), troupe_versions(ctx.client)) + "\n");
   return 0;
 }
 
-int adopt_cluster(const command& self, const std::vector<std::string>& args, const terminal& with) {
-  api_client client;
-  messages::go_flags flags;
-  client.add_flags(flags);
-  if (const auto done = read_flags(self, flags, args, with))
+int adopt_cluster(command_context& ctx) {
+  if (const auto done = ctx.parse())
     return *done;
-  if (!flags.rest().empty())
-    return wrong_words(self, flags, "Error: this command takes no arguments", with);
-  if (const auto response = client.expect("PUT", "/v1/operator/cluster/adopt"); !response)
-    return failed_request(with, "Error adopting the cluster", response.error());
-  with.out("Adopted the cluster: agents whose own cluster is down now follow it\n");
+  if (!ctx.flags.rest().empty())
+    return ctx.usage_error("Error: this command takes no arguments");
+  if (const auto response = ctx.client.expect("PUT", "/v1/operator/cluster/adopt"); !response)
+    return failed_request(ctx, "Error adopting the cluster", response.error());
+  ctx.out("Adopted the cluster: agents whose own cluster is down now follow it\n");
   return 0;
 }
 
-int discard_cluster(const command& self, const std::vector<std::string>& args,
-                    const terminal& with) {
-  api_client client;
-  messages::go_flags flags;
-  client.add_flags(flags);
-  if (const auto done = read_flags(self, flags, args, with))
+int discard_cluster(command_context& ctx) {
+  if (const auto done = ctx.parse())
     return *done;
-  if (flags.rest().size() != 1)
-    return wrong_words(self, flags, "Error: expected one argument, the cluster to discard", with);
-  const auto& cluster = flags.rest().front();
+  if (ctx.flags.rest().size() != 1)
+    return ctx.usage_error("Error: expected one argument, the cluster to discard");
+  const auto& cluster = ctx.flags.rest().front();
   const auto response =
-      client.expect("PUT", "/v1/operator/cluster/discard", {{"cluster", cluster}});
+      ctx.client.expect("PUT", "/v1/operator/cluster/discard", {{"cluster", cluster}});
   if (!response)
-    return failed_request(with, "Error discarding the cluster", response.error());
-  with.out("Discarded cluster " + cluster +
-           ": its responding servers move their data to damaged/, and join this one.\nRepeat "
-           "this for a server that was down, once it runs.\nTheir "
-           "configuration now applies here, including any acl.tokens.initial_management.\n");
+    return failed_request(ctx, "Error discarding the cluster", response.error());
+  ctx.out("Discarded cluster " + cluster +
+          ": its responding servers move their data to damaged/, and join this one.\nRepeat "
+          "this for a server that was down, once it runs.\nTheir "
+          "configuration now applies here, including any acl.tokens.initial_management.\n");
   return 0;
 }
 
-int forget_cluster(const command& self, const std::vector<std::string>& args,
-                   const terminal& with) {
-  api_client client;
-  messages::go_flags flags;
-  client.add_flags(flags);
-  if (const auto done = read_flags(self, flags, args, with))
+int forget_cluster(command_context& ctx) {
+  if (const auto done = ctx.parse())
     return *done;
-  if (!flags.rest().empty())
-    return wrong_words(self, flags, "Error: this command takes no arguments", with);
-  if (const auto response = client.expect("PUT", "/v1/agent/cluster/forget"); !response)
+  if (!ctx.flags.rest().empty())
+    return ctx.usage_error("Error: this command takes no arguments");
+  if (const auto response = ctx.client.expect("PUT", "/v1/agent/cluster/forget"); !response)
     return failed_request(
-        with, "Error forgetting the cluster (in an outage, use the agent_recovery token)",
+        ctx, "Error forgetting the cluster (in an outage, use the agent_recovery token)",
         response.error());
-  with.out("This agent now accepts the state of the next server that responds\n");
+  ctx.out("This agent now accepts the state of the next server that responds\n");
   return 0;
 }
 

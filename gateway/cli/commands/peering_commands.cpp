@@ -6,6 +6,7 @@
 #include <fmt/format.h>
 
 #include "gateway/cli/api_client.hpp"
+#include "gateway/cli/command_context.hpp"
 #include "gateway/cli/commands/mesh_commands.hpp"
 #include "gateway/cli/commands/peer_names.hpp"
 #include "gateway/cli/json_text.hpp"
@@ -20,23 +21,18 @@ namespace json = boost::json;
 
 // The flags of a command about one peering.
 struct peering_flags {
-  peering_flags() { flags.add("name", &name, "This cluster's name for the peer. Required."); }
-  peering_flags(const peering_flags&) = delete;
-  peering_flags& operator=(const peering_flags&) = delete;
-
-  void add_meta() {
+  void add_meta(messages::go_flags& flags) {
     flags.add("meta", &meta, "Metadata of the peering, as key=value. May be repeated.");
   }
 
-  std::optional<int> read(const command& self, const std::vector<std::string>& args,
-                          const terminal& with) {
-    client.add_flags(flags);
-    if (const auto done = format.read_flags(self, flags, args, with))
+  std::optional<int> parse(command_context& ctx) {
+    ctx.flags.add("name", &name, "This cluster's name for the peer. Required.");
+    if (const auto done = ctx.parse())
       return done;
     if (name.empty())
-      return wrong_words(self, flags, "Missing the required -name flag", with);
-    if (!flags.rest().empty())
-      return wrong_words(self, flags, "This command takes no arguments", with);
+      return ctx.usage_error("Missing the required -name flag");
+    if (!ctx.flags.rest().empty())
+      return ctx.usage_error("This command takes no arguments");
     return std::nullopt;
   }
 
@@ -45,21 +41,17 @@ struct peering_flags {
 
   std::string name;
   std::map<std::string, std::string> meta;
-  output_format format;
-  api_client client;
-  messages::go_flags flags;
 };
 
-int generate_peering_token(const command& self, const std::vector<std::string>& args,
-                           const terminal& with) {
+int generate_peering_token(command_context& ctx) {
   peering_flags given;
   std::vector<std::string> lists;
-  given.add_meta();
-  given.format.add_flag(given.flags);
-  given.flags.add("server-external-addresses", &lists,
-                  "Comma-separated HOST:PORT addresses that the peer dials instead of this "
-                  "cluster's servers, such as a TCP load balancer. May be repeated.");
-  if (const auto done = given.read(self, args, with))
+  given.add_meta(ctx.flags);
+  ctx.add_format_flag();
+  ctx.flags.add("server-external-addresses", &lists,
+                "Comma-separated HOST:PORT addresses that the peer dials instead of this "
+                "cluster's servers, such as a TCP load balancer. May be repeated.");
+  if (const auto done = given.parse(ctx))
     return *done;
   auto body = given.body();
   auto& addresses = body["ServerExternalAddresses"].emplace_array();
@@ -67,37 +59,35 @@ int generate_peering_token(const command& self, const std::vector<std::string>& 
     for (const auto address : std::views::split(list, ','))
       addresses.emplace_back(std::string(address.begin(), address.end()));
   }
-  const auto answer = given.client.expect("POST", "/v1/peering/token", {}, json::serialize(body));
+  const auto answer = ctx.client.expect("POST", "/v1/peering/token", {}, json::serialize(body));
   if (!answer)
-    return failed_request(with, "Error generating peering token for " + given.name, answer.error());
-  if (given.format.is_json())
-    show_json(answer->body, with);
+    return failed_request(ctx, "Error generating peering token for " + given.name, answer.error());
+  if (ctx.is_json())
+    show_json(answer->body, ctx);
   else
-    with.out(text_at(object_of(answer->body), "PeeringToken") + "\n");
+    ctx.out(text_at(object_of(answer->body), "PeeringToken") + "\n");
   return 0;
 }
 
-int establish_peering(const command& self, const std::vector<std::string>& args,
-                      const terminal& with) {
+int establish_peering(command_context& ctx) {
   peering_flags given;
   std::string argument;
-  given.add_meta();
-  given.flags.add("peering-token", &argument,
-                  "The token from the other cluster, @FILE, or - for standard input. Required.");
-  if (const auto done = given.read(self, args, with))
+  given.add_meta(ctx.flags);
+  ctx.flags.add("peering-token", &argument,
+                "The token from the other cluster, @FILE, or - for standard input. Required.");
+  if (const auto done = given.parse(ctx))
     return *done;
   if (argument.empty())
-    return wrong_words(self, given.flags, "Missing the required -peering-token flag", with);
-  const auto token = text_argument(argument, with);
+    return ctx.usage_error("Missing the required -peering-token flag");
+  const auto token = text_argument(argument, ctx);
   if (!token)
-    return failed_request(with, "Error reading the peering token", token.error());
+    return failed_request(ctx, "Error reading the peering token", token.error());
   auto body = given.body();
   body["PeeringToken"] = *token;
-  const auto answer =
-      given.client.expect("POST", "/v1/peering/establish", {}, json::serialize(body));
+  const auto answer = ctx.client.expect("POST", "/v1/peering/establish", {}, json::serialize(body));
   if (!answer)
-    return failed_request(with, "Error establishing peering for " + given.name, answer.error());
-  with.out(fmt::format("Successfully established peering connection with {}\n", given.name));
+    return failed_request(ctx, "Error establishing peering for " + given.name, answer.error());
+  ctx.out(fmt::format("Successfully established peering connection with {}\n", given.name));
   return 0;
 }
 
@@ -110,19 +100,15 @@ std::string lag_of(const json::object& status) {
   return status.contains("RoundTripMs") ? number_at(status, "LagMs") + "ms" : "-";
 }
 
-int list_peerings(const command& self, const std::vector<std::string>& args, const terminal& with) {
-  output_format format;
-  api_client client;
-  messages::go_flags flags;
-  format.add_flag(flags);
-  client.add_flags(flags);
-  if (const auto done = format.read_flags(self, flags, args, with))
+int list_peerings(command_context& ctx) {
+  ctx.add_format_flag();
+  if (const auto done = ctx.parse())
     return *done;
-  const auto answer = client.expect("GET", "/v1/peerings");
+  const auto answer = ctx.client.expect("GET", "/v1/peerings");
   if (!answer)
-    return failed_request(with, "Error listing peerings", answer.error());
-  if (format.is_json()) {
-    show_json(answer->body, with);
+    return failed_request(ctx, "Error listing peerings", answer.error());
+  if (ctx.is_json()) {
+    show_json(answer->body, ctx);
     return 0;
   }
   std::vector<std::vector<std::string>> rows{
@@ -139,9 +125,9 @@ int list_peerings(const command& self, const std::vector<std::string>& args, con
     if (const auto problem = text_at(status, "Problem"); !problem.empty())
       problems += fmt::format("{}: {}\n", text_at(peering, "Name"), problem);
   }
-  with.out(rows.size() > 1 ? table(rows) : "There are no peering connections.\n");
+  ctx.out(rows.size() > 1 ? table(rows) : "There are no peering connections.\n");
   // Standard output stays a table.
-  with.err(problems);
+  ctx.err(problems);
   return 0;
 }
 
@@ -182,69 +168,66 @@ std::string peering_text(const json::object& peering) {
 }
 
 // Unset: the error has been shown.
-std::optional<std::string> fetch_peering(const peering_flags& given, const terminal& with) {
-  auto answer = given.client.expect("GET", given.path(), {}, {}, {200, 404});
+std::optional<std::string> fetch_peering(const peering_flags& given, const command_context& ctx) {
+  auto answer = ctx.client.expect("GET", given.path(), {}, {}, {200, 404});
   if (answer && answer->status == 200)
     return std::move(answer->body);
   if (answer)
-    with.err(fmt::format("No peering with name {} found.\n", given.name));
+    ctx.err(fmt::format("No peering with name {} found.\n", given.name));
   else
-    failed_request(with, "Error reading peering", answer.error());
+    failed_request(ctx, "Error reading peering", answer.error());
   return std::nullopt;
 }
 
-int read_peering(const command& self, const std::vector<std::string>& args, const terminal& with) {
+int read_peering(command_context& ctx) {
   peering_flags given;
-  given.format.add_flag(given.flags);
-  if (const auto done = given.read(self, args, with))
+  ctx.add_format_flag();
+  if (const auto done = given.parse(ctx))
     return *done;
-  const auto found = fetch_peering(given, with);
+  const auto found = fetch_peering(given, ctx);
   if (!found)
     return 1;
-  if (given.format.is_json())
-    show_json(*found, with);
+  if (ctx.is_json())
+    show_json(*found, ctx);
   else
-    with.out(peering_text(object_of(*found)));
+    ctx.out(peering_text(object_of(*found)));
   return 0;
 }
 
-int list_peering_exports(const command& self, const std::vector<std::string>& args,
-                         const terminal& with) {
+int list_peering_exports(command_context& ctx) {
   peering_flags given;
-  given.format.add_flag(given.flags);
-  if (const auto done = given.read(self, args, with))
+  ctx.add_format_flag();
+  if (const auto done = given.parse(ctx))
     return *done;
-  const auto found = fetch_peering(given, with);
+  const auto found = fetch_peering(given, ctx);
   if (!found)
     return 1;
   const auto names = strings_in(object_at(object_of(*found), "StreamStatus"), "ExportedServices");
-  if (given.format.is_json())
-    show_json(json::value_from(names), with);
+  if (ctx.is_json())
+    show_json(json::value_from(names), ctx);
   else if (!names.empty())
-    with.out(fmt::format("{}\n", fmt::join(names, "\n")));
+    ctx.out(fmt::format("{}\n", fmt::join(names, "\n")));
   return 0;
 }
 
-int delete_peering(const command& self, const std::vector<std::string>& args,
-                   const terminal& with) {
+int delete_peering(command_context& ctx) {
   peering_flags given;
-  if (const auto done = given.read(self, args, with))
+  if (const auto done = given.parse(ctx))
     return *done;
   // The API deletes an unknown peering with 200.
-  given.client.never_stale();
-  const auto found = given.client.expect("GET", given.path(), {}, {}, {200, 404});
+  ctx.client.never_stale();
+  const auto found = ctx.client.expect("GET", given.path(), {}, {}, {200, 404});
   if (!found)
-    return failed_request(with, "Error deleting peering for " + given.name, found.error());
+    return failed_request(ctx, "Error deleting peering for " + given.name, found.error());
   if (found->status == 404) {
-    const auto known = peering_names(given.client);
-    with.err(fmt::format("There is no peering \"{}\"; nothing was deleted.{}\n", given.name,
-                         known ? name_suggestion(given.name, *known) : ""));
+    const auto known = peering_names(ctx.client);
+    ctx.err(fmt::format("There is no peering \"{}\"; nothing was deleted.{}\n", given.name,
+                        known ? name_suggestion(given.name, *known) : ""));
     return 0;  // as in Consul, so that a teardown script can run twice
   }
-  if (const auto answer = given.client.expect("DELETE", given.path()); !answer)
-    return failed_request(with, "Error deleting peering for " + given.name, answer.error());
-  with.out(
-      fmt::format("Successfully submitted peering connection, {}, for deletion\n", given.name));
+  if (const auto answer = ctx.client.expect("DELETE", given.path()); !answer)
+    return failed_request(ctx, "Error deleting peering for " + given.name, answer.error());
+  ctx.out(fmt::format("Successfully submitted peering connection, {}, for deletion\n", given.name));
   return 0;
 }
 

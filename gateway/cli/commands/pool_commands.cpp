@@ -6,7 +6,7 @@
 #include <openssl/rand.h>
 
 #include "gateway/cli/api_client.hpp"
-#include "gateway/cli/command.hpp"
+#include "gateway/cli/command_context.hpp"
 #include "gateway/cli/json_text.hpp"
 #include "gateway/cli/output_format.hpp"
 #include "messages/limits/gossip.hpp"
@@ -18,57 +18,49 @@ namespace {
 
 constexpr std::size_t gossip_key_bytes = 32;
 
-int join(const command& self, const std::vector<std::string>& args, const terminal& with) {
+int join(command_context& ctx) {
   bool wan = false;
-  api_client client;
-  messages::go_flags flags;
-  flags.add("wan", &wan,
-            "Join the WAN gossip pool, which federates the servers of all datacenters.");
-  client.add_flags(flags);
-  if (const auto done = read_flags(self, flags, args, with))
+  ctx.flags.add("wan", &wan,
+                "Join the WAN gossip pool, which federates the servers of all datacenters.");
+  if (const auto done = ctx.parse())
     return *done;
-  if (flags.rest().empty())
-    return wrong_words(self, flags, "At least one address to join must be specified.", with);
+  if (ctx.flags.rest().empty())
+    return ctx.usage_error("At least one address to join must be specified.");
   int joined = 0;
-  for (const auto& address : flags.rest()) {
+  for (const auto& address : ctx.flags.rest()) {
     api_client::parameters query;
     if (wan)
       query.emplace_back("wan", "1");
-    const auto answer = client.expect("PUT", "/v1/agent/join/" + escape(address, false), query);
+    const auto answer = ctx.client.expect("PUT", "/v1/agent/join/" + escape(address, false), query);
     if (answer)
       ++joined;
     else
-      failed_request(with, fmt::format("Error joining address '{}'", address), answer.error());
+      failed_request(ctx, fmt::format("Error joining address '{}'", address), answer.error());
   }
-  if (joined == 0) {
-    with.err("Failed to join any nodes.\n");
-    return 1;
-  }
-  with.out(fmt::format("Successfully joined cluster by contacting {} nodes.\n", joined));
+  if (joined == 0)
+    return ctx.fail("Failed to join any nodes.");
+  ctx.out(fmt::format("Successfully joined cluster by contacting {} nodes.\n", joined));
   return 0;
 }
 
-int force_leave(const command& self, const std::vector<std::string>& args, const terminal& with) {
+int force_leave(command_context& ctx) {
   bool prune = false;
   bool wan = false;
-  api_client client;
-  messages::go_flags flags;
-  flags.add("prune", &prune, "Also remove the member from the member list.")
+  ctx.flags.add("prune", &prune, "Also remove the member from the member list.")
       .add("wan", &wan, "Act on the WAN gossip pool.");
-  client.add_flags(flags);
-  if (const auto done = read_flags(self, flags, args, with))
+  if (const auto done = ctx.parse())
     return *done;
-  if (flags.rest().size() != 1)
-    return wrong_words(self, flags, "A single node name must be specified to force leave.", with);
+  if (ctx.flags.rest().size() != 1)
+    return ctx.usage_error("A single node name must be specified to force leave.");
   api_client::parameters query;
   if (prune)
     query.emplace_back("prune", "1");
   if (wan)
     query.emplace_back("wan", "1");
-  const auto answer =
-      client.expect("PUT", "/v1/agent/force-leave/" + escape(flags.rest().front(), false), query);
+  const auto answer = ctx.client.expect(
+      "PUT", "/v1/agent/force-leave/" + escape(ctx.flags.rest().front(), false), query);
   if (!answer)
-    return failed_request(with, "Error force leaving", answer.error());
+    return failed_request(ctx, "Error force leaving", answer.error());
   return 0;
 }
 
@@ -82,7 +74,6 @@ struct keyring_options {
   bool list_primary = false;
   std::int64_t relay_factor = 0;
   bool local_only = false;
-  output_format format;
 
   bool lists() const { return list || list_primary; }
   int actions() const {
@@ -122,22 +113,22 @@ std::string pool_text(const boost::json::object& pool, std::string_view keys) {
   return text;
 }
 
-int list_keys(const api_client& client, const keyring_options& options,
-              api_client::parameters query, const terminal& with) {
-  if (!options.format.is_json())
-    with.out(options.list ? "==> Gathering installed encryption keys...\n"
-                          : "==> Gathering installed primary encryption keys...\n");
+int list_keys(const keyring_options& options, api_client::parameters query,
+              const command_context& ctx) {
+  if (!ctx.is_json())
+    ctx.out(options.list ? "==> Gathering installed encryption keys...\n"
+                         : "==> Gathering installed primary encryption keys...\n");
   if (options.local_only)
     query.emplace_back("local-only", "true");
-  const auto answer = client.expect("GET", "/v1/operator/keyring", query);
+  const auto answer = ctx.client.expect("GET", "/v1/operator/keyring", query);
   if (!answer)
-    return failed_request(with, "error", answer.error());
-  if (options.format.is_json()) {
-    show_json(answer->body, with);
+    return failed_request(ctx, "error", answer.error());
+  if (ctx.is_json()) {
+    show_json(answer->body, ctx);
     return 0;
   }
   for (const auto& pool : elements(answer->body))
-    with.out(pool_text(pool.as_object(), options.list ? "Keys" : "PrimaryKeys"));
+    ctx.out(pool_text(pool.as_object(), options.list ? "Keys" : "PrimaryKeys"));
   return 0;
 }
 
@@ -158,12 +149,10 @@ int change_keys(const api_client& client, const key_change& what,
   return 0;
 }
 
-int keyring(const command& self, const std::vector<std::string>& args, const terminal& with) {
+int keyring(command_context& ctx) {
   keyring_options options;
-  api_client client;
-  messages::go_flags flags;
-  options.format.add_flag(flags, "Output format of a list: pretty or json.");
-  flags.add("install", &options.install, "Install this key on every member.")
+  ctx.add_format_flag("Output format of a list: pretty or json.");
+  ctx.flags.add("install", &options.install, "Install this key on every member.")
       .add("list", &options.list, "List the installed keys and how many members have each.")
       .add("list-primary", &options.list_primary,
            "List the primary keys, which members encrypt with.")
@@ -173,42 +162,37 @@ int keyring(const command& self, const std::vector<std::string>& args, const ter
       .add("remove", &options.remove,
            "Remove this key from every member. The primary key cannot be removed.")
       .add("use", &options.use, "Make this installed key the primary key on every member.");
-  client.add_flags(flags);
-  if (const auto done = options.format.read_flags(self, flags, args, with))
+  if (const auto done = ctx.parse())
     return *done;
   if (options.actions() == 0)
-    return wrong_words(self, flags, {}, with);
-  if (const auto why = misuse_of_keyring(options); !why.empty()) {
-    with.err(why + "\n");
-    return 1;
-  }
+    return ctx.usage_error({});
+  if (const auto why = misuse_of_keyring(options); !why.empty())
+    return ctx.fail(why);
   api_client::parameters query;
   if (options.relay_factor != 0)
     query.emplace_back("relay-factor", std::to_string(options.relay_factor));
   if (options.lists())
-    return list_keys(client, options, query, with);
+    return list_keys(options, query, ctx);
   if (!options.install.empty())
-    return change_keys(client, {"Installing new gossip encryption key...", "POST", options.install},
-                       query, with);
+    return change_keys(ctx.client,
+                       {"Installing new gossip encryption key...", "POST", options.install}, query,
+                       ctx);
   if (!options.use.empty())
-    return change_keys(client, {"Changing primary gossip encryption key...", "PUT", options.use},
-                       query, with);
-  return change_keys(client, {"Removing gossip encryption key...", "DELETE", options.remove}, query,
-                     with);
+    return change_keys(
+        ctx.client, {"Changing primary gossip encryption key...", "PUT", options.use}, query, ctx);
+  return change_keys(ctx.client, {"Removing gossip encryption key...", "DELETE", options.remove},
+                     query, ctx);
 }
 
-int keygen(const command& self, const std::vector<std::string>& args, const terminal& with) {
-  messages::go_flags flags;
-  if (const auto done = read_flags(self, flags, args, with))
+int keygen(command_context& ctx) {
+  if (const auto done = ctx.parse_without_client())
     return *done;
   std::array<unsigned char, gossip_key_bytes> key{};
-  if (RAND_bytes(key.data(), static_cast<int>(key.size())) != 1) {
-    with.err("Error reading random data\n");
-    return 1;
-  }
+  if (RAND_bytes(key.data(), static_cast<int>(key.size())) != 1)
+    return ctx.fail("Error reading random data");
   std::string text;
   messages::append_base64(text, {reinterpret_cast<const char*>(key.data()), key.size()});
-  with.out(text + "\n");
+  ctx.out(text + "\n");
   return 0;
 }
 

@@ -6,6 +6,7 @@
 
 #include "actors/runtime/target_url.hpp"
 #include "actors/runtime/text_file.hpp"
+#include "gateway/cli/command_context.hpp"
 #include "gateway/cli/commands/mesh_commands.hpp"
 #include "gateway/cli/commands/packet_filter.hpp"
 #include "gateway/cli/commands/proxy_lookup.hpp"
@@ -186,27 +187,21 @@ std::string socket_tables() {
   return tables;
 }
 
-int redirect_traffic(const command& self, const std::vector<std::string>& args,
-                     const terminal& with) {
+int redirect_traffic(command_context& ctx) {
   redirect_flags given;
-  api_client client;
-  messages::go_flags flags;
-  given.declare(flags);
-  client.add_flags(flags);
-  if (const auto done = read_flags(self, flags, args, with))
+  given.declare(ctx.flags);
+  if (const auto done = ctx.parse())
     return *done;
-  if (!flags.rest().empty())
-    return wrong_words(self, flags, "Should have no non-flag arguments.", with);
-  if (const auto why = given.conflict(); !why.empty()) {
-    with.err(why + "\n");
-    return 1;
-  }
+  if (!ctx.flags.rest().empty())
+    return ctx.usage_error("Should have no non-flag arguments.");
+  if (const auto why = given.conflict(); !why.empty())
+    return ctx.fail(why);
   auto plan = plan_from_flags(given);
   messages::result<void> ready;
   if (!plan)
     ready = plan.error();
   else if (!given.proxy_id.empty())
-    ready = add_registration(client, given, *plan);
+    ready = add_registration(ctx.client, given, *plan);
   // After the requests: the agent is reached from the caller's namespace.
   if (ready && !given.netns.empty())
     ready = enter_network_namespace(given.netns);
@@ -214,10 +209,10 @@ int redirect_traffic(const command& self, const std::vector<std::string>& args,
     plan->open_connections = connections_of(plan->users, socket_tables());
   const auto warning = ready ? apply_redirection(*plan) : ready.error();
   if (!warning)
-    return failed_request(with, "Error setting up traffic redirection rules", warning.error());
+    return failed_request(ctx, "Error setting up traffic redirection rules", warning.error());
   if (!warning->empty())
-    with.err("Warning: " + *warning + "\n");
-  with.out("Successfully applied traffic redirection rules\n");
+    ctx.err("Warning: " + *warning + "\n");
+  ctx.out("Successfully applied traffic redirection rules\n");
   return 0;
 }
 

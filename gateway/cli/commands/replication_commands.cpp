@@ -6,7 +6,7 @@
 #include <fmt/format.h>
 
 #include "gateway/cli/api_client.hpp"
-#include "gateway/cli/command.hpp"
+#include "gateway/cli/command_context.hpp"
 #include "gateway/cli/json_text.hpp"
 #include "gateway/cli/output_format.hpp"
 #include "gateway/cli/table.hpp"
@@ -87,20 +87,15 @@ std::string replicator_notes(const json::object& row) {
                      text_at(row, "Destination"), notes);
 }
 
-int show_replication(const command& self, const std::vector<std::string>& args,
-                     const terminal& with) {
-  output_format format;
-  api_client client;
-  messages::go_flags flags;
-  format.add_flag(flags);
-  client.add_flags(flags);
-  if (const auto done = format.read_flags(self, flags, args, with))
+int show_replication(command_context& ctx) {
+  ctx.add_format_flag();
+  if (const auto done = ctx.parse())
     return *done;
-  if (!flags.rest().empty())
-    return wrong_words(self, flags, "Error: this command takes no arguments", with);
-  const auto response = client.expect("GET", replication_path);
+  if (!ctx.flags.rest().empty())
+    return ctx.usage_error("Error: this command takes no arguments");
+  const auto response = ctx.client.expect("GET", replication_path);
   if (!response)
-    return failed_request(with, "Error reading the replication status", response.error());
+    return failed_request(ctx, "Error reading the replication status", response.error());
   std::vector<std::vector<std::string>> rows{
       {"Replicator", "Source", "Destination", "State", "Lag", "Index"}};
   std::string notes;
@@ -112,10 +107,10 @@ int show_replication(const command& self, const std::vector<std::string>& args,
     notes += replicator_notes(row);
     is_healthy = is_healthy && state == "ok";
   }
-  if (format.is_json())
-    show_json(response->body, with);
+  if (ctx.is_json())
+    show_json(response->body, ctx);
   else
-    with.out(rows.size() == 1 ? "This datacenter has no replicators\n" : table(rows) + notes);
+    ctx.out(rows.size() == 1 ? "This datacenter has no replicators\n" : table(rows) + notes);
   return is_healthy ? 0 : 2;
 }
 
@@ -133,23 +128,19 @@ int accept_source(const api_client& client, const std::string& source,
   return 0;
 }
 
-int resume_replication(const command& self, const std::vector<std::string>& args,
-                       const terminal& with) {
+int resume_replication(command_context& ctx) {
   std::string source;
   bool force = false;
-  api_client client;
-  messages::go_flags flags;
-  flags.add("source", &source, "The datacenter that was rebuilt. Required.")
+  ctx.flags.add("source", &source, "The datacenter that was rebuilt. Required.")
       .add("force", &force, "Resume even if that removes data or changes the trust domain.");
-  client.add_flags(flags);
-  if (const auto done = read_flags(self, flags, args, with))
+  if (const auto done = ctx.parse())
     return *done;
-  if (source.empty() || !flags.rest().empty())
-    return wrong_words(self, flags, "Error: name the rebuilt datacenter with -source", with);
+  if (source.empty() || !ctx.flags.rest().empty())
+    return ctx.usage_error("Error: name the rebuilt datacenter with -source");
   source = messages::folded(source);
-  const auto response = client.expect("GET", replication_path);
+  const auto response = ctx.client.expect("GET", replication_path);
   if (!response)
-    return failed_request(with, "Error reading the replication status", response.error());
+    return failed_request(ctx, "Error reading the replication status", response.error());
   std::map<std::string, std::string> ids;
   std::string losses;
   for (const auto& row : replicators_in(response->body)) {
@@ -162,18 +153,16 @@ int resume_replication(const command& self, const std::vector<std::string>& args
     if (const auto loss = loss_on_resume(row); !loss.empty())
       losses += fmt::format("  {}: {}\n", replicator_name(row), loss);
   }
-  if (ids.empty()) {
-    with.err(fmt::format("Error: no replicator from \"{}\" is stopped\n", source));
-    return 1;
-  }
+  if (ids.empty())
+    return ctx.fail(fmt::format("Error: no replicator from \"{}\" is stopped", source));
   if (!losses.empty() && !force) {
-    with.err(
+    ctx.err(
         fmt::format("Error: replication stays stopped:\n{}Restore the data in {} first, or "
                     "accept this with -force.\n",
                     losses, source));
     return 1;
   }
-  return accept_source(client, source, ids, with);
+  return accept_source(ctx.client, source, ids, ctx);
 }
 
 }  // namespace

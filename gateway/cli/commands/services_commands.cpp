@@ -7,7 +7,7 @@
 #include "actors/runtime/read_secret.hpp"
 #include "actors/runtime/text_file.hpp"
 #include "gateway/cli/api_client.hpp"
-#include "gateway/cli/command.hpp"
+#include "gateway/cli/command_context.hpp"
 #include "gateway/cli/json_text.hpp"
 #include "messages/hcl/config_text.hpp"
 #include "messages/json/json_encoder.hpp"
@@ -146,12 +146,9 @@ struct service_flags {
   }
 };
 
-int register_services(const command& self, const std::vector<std::string>& args,
-                      const terminal& with) {
+int register_services(command_context& ctx) {
   service_flags given;
-  api_client client;
-  messages::go_flags flags;
-  flags.add("address", &given.address, "Address of the service. Default: the node's address.")
+  ctx.flags.add("address", &given.address, "Address of the service. Default: the node's address.")
       .add("id", &given.id, "ID of the service instance. Default: the service name.")
       .add("kind", &given.kind,
            "Kind of the service, such as connect-proxy. Default: a regular service.")
@@ -168,70 +165,60 @@ int register_services(const command& self, const std::vector<std::string>& args,
           "As tag=URL: sets the tag while the URL, checked every 2s, returns 2xx. Can be repeated.")
       .add("tagged-address", &given.tagged_addresses,
            "Tagged address as tag=address:port. Can be repeated.");
-  client.add_flags(flags);
-  if (const auto done = read_flags(self, flags, args, with))
+  if (const auto done = ctx.parse())
     return *done;
-  const bool from_files = !flags.rest().empty();
-  if (from_files == !given.name.empty()) {
-    with.err("Service registration requires at least one argument or flags.\n");
-    return 1;
-  }
+  const bool from_files = !ctx.flags.rest().empty();
+  if (from_files == !given.name.empty())
+    return ctx.fail("Service registration requires at least one argument or flags.");
   for (const auto& [tag, url] : given.tag_checks) {
     if (from_files || !actors::parse_target_url(url))
-      return wrong_words(self, flags, "Error: -tag-check needs -name, and the form tag=http://...",
-                         with);
+      return ctx.usage_error("Error: -tag-check needs -name, and the form tag=http://...");
   }
-  auto services = from_files ? services_of_files(flags.rest(), actors::read_secret, with)
+  auto services = from_files ? services_of_files(ctx.flags.rest(), actors::read_secret, ctx)
                              : messages::result<registrations>({given.definition()});
   if (!services)
-    return failed_request(with, "Error", services.error());
+    return failed_request(ctx, "Error", services.error());
   std::set<std::string> ids;
   for (const auto& service : *services) {
     if (!ids.insert(service.id).second)
-      with.err(fmt::format(
+      ctx.err(fmt::format(
           "Warning: service ID \"{}\" is defined more than once; the last definition is used\n",
           service.id));
-    const auto answer = client.expect("PUT", "/v1/agent/service/register", {}, service.body);
+    const auto answer = ctx.client.expect("PUT", "/v1/agent/service/register", {}, service.body);
     if (!answer)
-      return failed_request(with, fmt::format("Error registering service \"{}\"", service.name),
+      return failed_request(ctx, fmt::format("Error registering service \"{}\"", service.name),
                             answer.error());
-    with.out(fmt::format("Registered service: {}\n", service.name));
+    ctx.out(fmt::format("Registered service: {}\n", service.name));
   }
   return 0;
 }
 
-int deregister_services(const command& self, const std::vector<std::string>& args,
-                        const terminal& with) {
+int deregister_services(command_context& ctx) {
   std::string id;
   std::string node;
-  api_client client;
-  messages::go_flags flags;
-  flags.add("id", &id, "ID of the service instance.")
+  ctx.flags.add("id", &id, "ID of the service instance.")
       .add("node", &node, "Node whose agent has the service. Default: the agent's node.");
-  client.add_flags(flags);
-  if (const auto done = read_flags(self, flags, args, with))
+  if (const auto done = ctx.parse())
     return *done;
-  if (flags.rest().empty() == id.empty()) {
-    with.err("Service deregistration requires at least one argument or -id.\n");
-    return 1;
-  }
+  if (ctx.flags.rest().empty() == id.empty())
+    return ctx.fail("Service deregistration requires at least one argument or -id.");
   std::vector<std::string> ids{id};
   if (id.empty()) {
-    const auto services = services_of_files(flags.rest(), messages::hcl::skip_secret, with);
+    const auto services = services_of_files(ctx.flags.rest(), messages::hcl::skip_secret, ctx);
     if (!services)
-      return failed_request(with, "Error", services.error());
+      return failed_request(ctx, "Error", services.error());
     ids.clear();
     for (const auto& service : *services)
       ids.push_back(service.id);
   }
   for (const auto& each : ids) {
-    const auto answer = client.expect(
+    const auto answer = ctx.client.expect(
         "PUT", "/v1/agent/service/deregister/" + escape(each, false),
         node.empty() ? api_client::parameters{} : api_client::parameters{{"node", node}});
     if (!answer)
-      return failed_request(with, fmt::format("Error deregistering service \"{}\"", each),
+      return failed_request(ctx, fmt::format("Error deregistering service \"{}\"", each),
                             answer.error());
-    with.out(fmt::format("Deregistered service: {}\n", each));
+    ctx.out(fmt::format("Deregistered service: {}\n", each));
   }
   return 0;
 }

@@ -5,7 +5,7 @@
 #include <fmt/format.h>
 
 #include "gateway/cli/api_client.hpp"
-#include "gateway/cli/command.hpp"
+#include "gateway/cli/command_context.hpp"
 #include "gateway/cli/json_text.hpp"
 #include "messages/agent/agent.pb.h"
 #include "messages/json/json_codec.hpp"
@@ -45,13 +45,10 @@ std::string body_of_update(const messages::ServiceUpdate& update) {
   return boost::json::serialize(body);
 }
 
-int run_services_update(const command& self, const std::vector<std::string>& args,
-                        const terminal& with) {
+int run_services_update(command_context& ctx) {
   std::string id;
   service_update_flags given;
-  api_client client;
-  messages::go_flags flags;
-  flags.add("id", &id, "ID of the service instance. Required.")
+  ctx.flags.add("id", &id, "ID of the service instance. Required.")
       .add("add-tag", &given.add_tags, "Tag to add. Can be repeated.")
       .add("remove-tag", &given.remove_tags, "Tag to remove. Can be repeated.")
       .add("replace-tags", &given.tags,
@@ -59,28 +56,25 @@ int run_services_update(const command& self, const std::vector<std::string>& arg
       .add("clear-tags", &given.clear_tags, "Remove all current tags.")
       .add("meta", &given.meta, "Metadata to set, as key=value. Can be repeated.")
       .add("remove-meta", &given.remove_meta, "Metadata key to remove. Can be repeated.");
-  client.add_flags(flags);
-  if (const auto done = read_flags(self, flags, args, with))
+  if (const auto done = ctx.parse())
     return *done;
-  if (id.empty() || !flags.rest().empty())
-    return wrong_words(self, flags, "Name the service with -id, and pass no arguments.", with);
+  if (id.empty() || !ctx.flags.rest().empty())
+    return ctx.usage_error("Name the service with -id, and pass no arguments.");
   for (const auto& pair : given.meta) {
     if (pair.find('=') == std::string::npos)
-      return wrong_words(self, flags, fmt::format("-meta needs key=value, got \"{}\".", pair),
-                         with);
+      return ctx.usage_error(fmt::format("-meta needs key=value, got \"{}\".", pair));
   }
   const auto update = given.update();
   if (update.ByteSizeLong() == 0)
-    return wrong_words(self, flags, "Nothing to update: pass a tag or metadata option.", with);
+    return ctx.usage_error("Nothing to update: pass a tag or metadata option.");
   if (update.has_replace_tags() && (!given.add_tags.empty() || !given.remove_tags.empty()))
-    return wrong_words(
-        self, flags,
-        "-replace-tags and -clear-tags cannot be combined with -add-tag or -remove-tag.", with);
-  const auto response = client.expect("PUT", "/v1/agent/service/update/" + escape(id, false), {},
-                                      body_of_update(update));
+    return ctx.usage_error(
+        "-replace-tags and -clear-tags cannot be combined with -add-tag or -remove-tag.");
+  const auto response = ctx.client.expect("PUT", "/v1/agent/service/update/" + escape(id, false),
+                                          {}, body_of_update(update));
   if (!response)
-    return failed_request(with, fmt::format("Error updating service \"{}\"", id), response.error());
-  with.out(fmt::format("Updated service: {}\n", id));
+    return failed_request(ctx, fmt::format("Error updating service \"{}\"", id), response.error());
+  ctx.out(fmt::format("Updated service: {}\n", id));
   return 0;
 }
 

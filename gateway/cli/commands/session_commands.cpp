@@ -4,7 +4,7 @@
 #include <fmt/format.h>
 
 #include "gateway/cli/api_client.hpp"
-#include "gateway/cli/command.hpp"
+#include "gateway/cli/command_context.hpp"
 #include "gateway/cli/json_text.hpp"
 #include "gateway/cli/output_format.hpp"
 #include "gateway/cli/table.hpp"
@@ -18,42 +18,25 @@ namespace {
 
 using messages::Session;
 
-// What the commands of sessions have in common: the agent, the format, and which session is meant.
-struct session_request {
-  session_request(const command& which, const terminal& shown) : self(&which), with(&shown) {}
+// `names_one`: the command takes a session's ID.
+std::optional<int> parse_session_flags(command_context& ctx, bool names_one) {
+  ctx.add_format_flag();
+  if (const auto done = ctx.parse())
+    return done;
+  const auto& words = ctx.flags.rest();
+  if (words.size() == (names_one ? 1 : 0) && (!names_one || !words.front().empty()))
+    return std::nullopt;
+  return ctx.usage_error(names_one ? "The ID of one session must be specified"
+                                   : "Too many arguments (expected 0)");
+}
 
-  // The exit code, if there is nothing more to do.
-  std::optional<int> read(const std::vector<std::string>& args, bool names_one) {
-    format.add_flag(flags, "Output format: pretty or json.");
-    client.add_flags(flags);
-    if (const auto done = format.read_flags(*self, flags, args, *with))
-      return done;
-    const auto& words = flags.rest();
-    if (words.size() == (names_one ? 1 : 0) && (!names_one || !words.front().empty()))
-      return std::nullopt;
-    return wrong_words(
-        *self, flags,
-        names_one ? "The ID of one session must be specified" : "Too many arguments (expected 0)",
-        *with);
-  }
-
-  bool is_json() const { return format.is_json(); }
-  std::string id() const { return escape(flags.rest().front(), false); }
-  int show(std::string_view text) const {
-    with->out(text);
-    return 0;
-  }
-  int show_json(std::string_view answer) const {
-    cli::show_json(answer, *with);
-    return 0;
-  }
-
-  const command* self;
-  const terminal* with;
-  api_client client{};
-  messages::go_flags flags{};
-  output_format format{};
-};
+int print_session_result(const command_context& ctx, std::string_view json, std::string_view text) {
+  if (ctx.is_json())
+    show_json(json, ctx);
+  else
+    ctx.out(text);
+  return 0;
+}
 
 std::vector<Session> sessions_in(std::string_view json) {
   std::vector<Session> found;
@@ -87,9 +70,7 @@ std::string details_of_session(const Session& session) {
                 {"Checks", or_dash(checks)}});
 }
 
-int create_session(const command& self, const std::vector<std::string>& args,
-                   const terminal& with) {
-  session_request request(self, with);
+int create_session(command_context& ctx) {
   std::string name;
   std::string node;
   std::string ttl;
@@ -97,7 +78,7 @@ int create_session(const command& self, const std::vector<std::string>& args,
   std::string behavior;
   std::vector<std::string> checks;
   std::vector<std::string> service_checks;
-  request.flags.add("name", &name, "Human-readable name of the session.")
+  ctx.flags.add("name", &name, "Human-readable name of the session.")
       .add("node", &node, "Node that the session belongs to. Default: the agent's node.")
       .add("ttl", &ttl,
            "Invalidate the session unless it is renewed within this time, such as 30s. Default: no "
@@ -113,7 +94,7 @@ int create_session(const command& self, const std::vector<std::string>& args,
            "serfHealth.")
       .add("service-check", &service_checks,
            "ID of a service check whose failure invalidates the session. Can be repeated.");
-  if (const auto done = request.read(args, false))
+  if (const auto done = parse_session_flags(ctx, false))
     return *done;
   boost::json::object body;
   for (const auto& [field, value] :
@@ -130,70 +111,63 @@ int create_session(const command& self, const std::vector<std::string>& args,
         .push_back(boost::json::object{{"ID", each}});
   }
   const auto made =
-      request.client.expect("PUT", "/v1/session/create", {}, boost::json::serialize(body));
+      ctx.client.expect("PUT", "/v1/session/create", {}, boost::json::serialize(body));
   if (!made)
-    return failed_request(with, "Error creating session", made.error());
-  return request.is_json() ? request.show_json(made->body)
-                           : request.show(text_at(object_of(made->body), "ID") + "\n");
+    return failed_request(ctx, "Error creating session", made.error());
+  return print_session_result(ctx, made->body, text_at(object_of(made->body), "ID") + "\n");
 }
 
-int read_session(const command& self, const std::vector<std::string>& args, const terminal& with) {
-  session_request request(self, with);
-  if (const auto done = request.read(args, true))
+int read_session(command_context& ctx) {
+  if (const auto done = parse_session_flags(ctx, true))
     return *done;
-  const auto answer = request.client.expect("GET", "/v1/session/info/" + request.id());
+  const auto answer =
+      ctx.client.expect("GET", "/v1/session/info/" + escape(ctx.flags.rest().front(), false));
   if (!answer)
-    return failed_request(with, "Error reading session", answer.error());
+    return failed_request(ctx, "Error reading session", answer.error());
   const auto found = sessions_in(answer->body);
   if (found.empty())
-    return wrong_usage(with, "No session exists with the ID: " + request.flags.rest().front());
-  return request.is_json() ? request.show_json(messages::to_json(found.front()))
-                           : request.show(details_of_session(found.front()));
+    return wrong_usage(ctx, "No session exists with the ID: " + ctx.flags.rest().front());
+  return print_session_result(ctx, messages::to_json(found.front()),
+                              details_of_session(found.front()));
 }
 
-int list_sessions(const command& self, const std::vector<std::string>& args, const terminal& with) {
-  session_request request(self, with);
+int list_sessions(command_context& ctx) {
   std::string node;
-  request.flags.add("node", &node, "List only the sessions of this node.");
-  if (const auto done = request.read(args, false))
+  ctx.flags.add("node", &node, "List only the sessions of this node.");
+  if (const auto done = parse_session_flags(ctx, false))
     return *done;
-  const auto answer = request.client.expect(
+  const auto answer = ctx.client.expect(
       "GET", node.empty() ? "/v1/session/list" : "/v1/session/node/" + escape(node, false));
   if (!answer)
-    return failed_request(with, "Error listing sessions", answer.error());
-  if (request.is_json())
-    return request.show_json(answer->body);
+    return failed_request(ctx, "Error listing sessions", answer.error());
   std::vector<std::vector<std::string>> rows{
       {"ID", "Node", "TTL", "Lock delay", "Behavior", "Name"}};
   for (const auto& each : sessions_in(answer->body))
     rows.push_back({each.id(), each.node(), or_dash(each.ttl()), delay_of(each), each.behavior(),
                     or_dash(each.name())});
-  return rows.size() == 1 ? 0 : request.show(table(rows));
+  return print_session_result(ctx, answer->body, rows.size() == 1 ? "" : table(rows));
 }
 
-int renew_session(const command& self, const std::vector<std::string>& args, const terminal& with) {
-  session_request request(self, with);
-  if (const auto done = request.read(args, true))
+int renew_session(command_context& ctx) {
+  if (const auto done = parse_session_flags(ctx, true))
     return *done;
-  const auto answer = request.client.expect("PUT", "/v1/session/renew/" + request.id());
+  const auto answer =
+      ctx.client.expect("PUT", "/v1/session/renew/" + escape(ctx.flags.rest().front(), false));
   if (!answer)
-    return failed_request(with, "Error renewing session", answer.error());
-  return request.is_json()
-             ? request.show_json(answer->body)
-             : request.show("Session renewed: " + request.flags.rest().front() + "\n");
+    return failed_request(ctx, "Error renewing session", answer.error());
+  return print_session_result(ctx, answer->body,
+                              "Session renewed: " + ctx.flags.rest().front() + "\n");
 }
 
-int destroy_session(const command& self, const std::vector<std::string>& args,
-                    const terminal& with) {
-  session_request request(self, with);
-  if (const auto done = request.read(args, true))
+int destroy_session(command_context& ctx) {
+  if (const auto done = parse_session_flags(ctx, true))
     return *done;
-  const auto answer = request.client.expect("PUT", "/v1/session/destroy/" + request.id());
+  const auto answer =
+      ctx.client.expect("PUT", "/v1/session/destroy/" + escape(ctx.flags.rest().front(), false));
   if (!answer)
-    return failed_request(with, "Error destroying session", answer.error());
-  return request.is_json()
-             ? request.show_json(answer->body)
-             : request.show("Session destroyed: " + request.flags.rest().front() + "\n");
+    return failed_request(ctx, "Error destroying session", answer.error());
+  return print_session_result(ctx, answer->body,
+                              "Session destroyed: " + ctx.flags.rest().front() + "\n");
 }
 
 }  // namespace

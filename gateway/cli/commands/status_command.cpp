@@ -7,8 +7,7 @@
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
-#include "gateway/cli/api_client.hpp"
-#include "gateway/cli/command.hpp"
+#include "gateway/cli/command_context.hpp"
 #include "gateway/cli/commands/manual_command.hpp"
 #include "gateway/cli/json_text.hpp"
 #include "gateway/cli/output_format.hpp"
@@ -88,32 +87,28 @@ void show(const messages::ProblemList& list, bool shows_all, const terminal& wit
   with.out(text);
 }
 
-int status(const command& self, const std::vector<std::string>& args, const terminal& with) {
-  api_client client;
-  output_format format;
+int status(command_context& ctx) {
   bool is_detailed = false;
-  messages::go_flags flags;
-  flags.add("detailed", &is_detailed, "Show every problem with its start time and next step.");
-  format.add_flag(flags);
-  client.add_flags(flags);
-  if (const auto done = format.read_flags(self, flags, args, with))
+  ctx.flags.add("detailed", &is_detailed, "Show every problem with its start time and next step.");
+  ctx.add_format_flag();
+  if (const auto done = ctx.parse())
     return *done == 0 ? 0 : unknown_exit;
-  if (!flags.rest().empty()) {
-    wrong_words(self, flags, "status takes no arguments; use -datacenter=NAME", with);
+  if (!ctx.flags.rest().empty()) {
+    ctx.usage_error("status takes no arguments; use -datacenter=NAME");
     return unknown_exit;
   }
-  const auto response = client.expect("GET", "/v1/status/problems");
+  const auto response = ctx.client.expect("GET", "/v1/status/problems");
   messages::ProblemList list;
   const auto read = response ? messages::from_json(response->body, list, {.ignore_unknown = true})
                              : messages::result<void>(response.error());
   if (!read) {
-    failed_request(with, "Error reading the problem list", read.error());
+    failed_request(ctx, "Error reading the problem list", read.error());
     return unknown_exit;
   }
-  if (format.is_json())
-    show_json(std::string_view(response->body), with);
+  if (ctx.is_json())
+    show_json(std::string_view(response->body), ctx);
   else
-    show(list, is_detailed, with);
+    show(list, is_detailed, ctx);
   return exit_code_of(list.status());
 }
 

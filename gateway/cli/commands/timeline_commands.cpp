@@ -9,7 +9,7 @@
 #include <fmt/format.h>
 
 #include "gateway/cli/api_client.hpp"
-#include "gateway/cli/command.hpp"
+#include "gateway/cli/command_context.hpp"
 #include "gateway/cli/json_text.hpp"
 #include "gateway/cli/output_format.hpp"
 #include "gateway/cli/table.hpp"
@@ -73,7 +73,6 @@ struct wishes {
   std::string check;
   std::optional<std::uint64_t> limit;
   bool follows = false;
-  output_format format;
 
   void add_flags(messages::go_flags& flags) {
     flags
@@ -89,8 +88,6 @@ struct wishes {
         .add("limit", &limit,
              "Show at most this many of the latest events. Default: 50, or no limit with -since.")
         .add("follow", &follows, "Stream new events until interrupted.");
-    format.add_flag(
-        flags, "Output format: pretty or json. With -follow, json prints one object per line.");
   }
 
   api_client::parameters query() const {
@@ -106,17 +103,16 @@ struct wishes {
   }
 };
 
-void show_line(const TimelineEntry& entry, const wishes& wanted, const terminal& with) {
-  if (wanted.format.is_json())
-    return with.out(messages::to_json(entry) + "\n");
+void show_line(const TimelineEntry& entry, const command_context& ctx) {
+  if (ctx.is_json())
+    return ctx.out(messages::to_json(entry) + "\n");
   const auto why = messages::in_one_line(entry.text());
-  with.out(fmt::format("{}  {}{}{}\n", time_of(entry), what_happened(entry),
-                       why.empty() ? "" : "  ", why));
+  ctx.out(fmt::format("{}  {}{}{}\n", time_of(entry), what_happened(entry), why.empty() ? "" : "  ",
+                      why));
 }
 
 // Until the user ends it, which is no failure; or until the agent does.
-int follow(const api_client& client, const wishes& wanted, std::uint64_t known,
-           const terminal& with) {
+int follow(const wishes& wanted, std::uint64_t known, const command_context& ctx) {
   auto query = wanted.query();
   query.emplace_back("stream", "");
   query.emplace_back("index", std::to_string(known));
@@ -128,48 +124,47 @@ int follow(const api_client& client, const wishes& wanted, std::uint64_t known,
       const auto line = std::string_view(unread).substr(0, end);
       if (line.starts_with(data)) {
         for (const auto& entry : entries_in(line.substr(data.size())))
-          show_line(entry, wanted, with);
+          show_line(entry, ctx);
       }
       unread.erase(0, end + 1);
     }
   };
   std::signal(SIGINT, [](int) { std::_Exit(0); });
-  const auto ended = client.follow(path, query, take);
+  const auto ended = ctx.client.follow(path, query, take);
   std::signal(SIGINT, SIG_DFL);
   if (!ended)
-    return failed_request(with, "Error following the timeline", ended.error());
-  with.err("\nThe agent closed the event stream: it has stopped or crashed.\n");
+    return failed_request(ctx, "Error following the timeline", ended.error());
+  ctx.err("\nThe agent closed the event stream: it has stopped or crashed.\n");
   return 1;
 }
 
-int timeline(const command& self, const std::vector<std::string>& args, const terminal& with) {
+int timeline(command_context& ctx) {
   wishes wanted;
-  api_client client;
-  messages::go_flags flags;
-  wanted.add_flags(flags);
-  client.add_flags(flags);
-  if (const auto done = wanted.format.read_flags(self, flags, args, with))
+  wanted.add_flags(ctx.flags);
+  ctx.add_format_flag(
+      "Output format: pretty or json. With -follow, json prints one object per line.");
+  if (const auto done = ctx.parse())
     return *done;
   auto query = wanted.query();
   if (wanted.limit || wanted.since.empty())
     query.emplace_back("limit", std::to_string(wanted.limit.value_or(shown_by_default)));
-  const auto answer = client.expect("GET", path, query);
+  const auto answer = ctx.client.expect("GET", path, query);
   if (!answer)
-    return failed_request(with, "Error reading the timeline", answer.error());
-  if (wanted.format.is_json() && !wanted.follows) {
-    show_json(answer->body, with);
+    return failed_request(ctx, "Error reading the timeline", answer.error());
+  if (ctx.is_json() && !wanted.follows) {
+    show_json(answer->body, ctx);
     return 0;
   }
   const auto entries = entries_in(answer->body);
   if (wanted.follows) {
     for (const auto& entry : entries)
-      show_line(entry, wanted, with);
-    return follow(client, wanted, entries.empty() ? 0 : entries.back().index(), with);
+      show_line(entry, ctx);
+    return follow(wanted, entries.empty() ? 0 : entries.back().index(), ctx);
   }
   if (entries.empty())
-    with.err("No events match.\n");
+    ctx.err("No events match.\n");
   else
-    with.out(timeline_table(entries));
+    ctx.out(timeline_table(entries));
   return 0;
 }
 

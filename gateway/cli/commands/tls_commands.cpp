@@ -7,7 +7,7 @@
 #include <fmt/format.h>
 
 #include "actors/runtime/text_file.hpp"
-#include "gateway/cli/command.hpp"
+#include "gateway/cli/command_context.hpp"
 #include "gateway/cli/owner_file.hpp"
 #include "messages/ca/issue.hpp"
 #include "messages/error_reason.hpp"
@@ -44,15 +44,14 @@ int save(const terminal& with, const std::string& name, const certificates::issu
   return 0;
 }
 
-int create_authority(const command& self, const texts& args, const terminal& with) {
+int create_authority(command_context& ctx) {
   std::int64_t days = 1825;
   std::string domain = "consul";
   std::string name;
   std::string cluster_id;
   bool constrained = false;
   texts more;
-  messages::go_flags flags;
-  flags.add("days", &days, "Validity period in days.")
+  ctx.flags.add("days", &days, "Validity period in days.")
       .add("domain", &domain, "Cluster domain, which is also the prefix of the file names.")
       .add("common-name", &name, "Common name (CN) of the CA. Default: Consul Agent CA.")
       .add("cluster-id", &cluster_id,
@@ -61,12 +60,12 @@ int create_authority(const command& self, const texts& args, const terminal& wit
            "Add X.509 name constraints that limit the CA to the domain and localhost.")
       .add("additional-name-constraint", &more,
            "With -name-constraint: another permitted DNS name. Can be repeated.");
-  if (const auto done = read_flags(self, flags, args, with))
+  if (const auto done = ctx.parse_without_client())
     return *done;
   const auto file = domain + "-agent-ca";
   for (const auto* end : {".pem", "-key.pem"}) {
     if (std::filesystem::exists(file + end))
-      return failed(with, file + end + " already exists.");
+      return failed(ctx, file + end + " already exists.");
   }
   certificates::authority_request wanted;
   wanted.common_name = name.empty() ? "Consul Agent CA" : name;
@@ -78,7 +77,7 @@ int create_authority(const command& self, const texts& args, const terminal& wit
     wanted.only_names.insert(wanted.only_names.end(), more.begin(), more.end());
   }
   const auto made = certificates::make_authority(wanted);
-  return made ? save(with, file, *made) : failed(with, made.error().detail);
+  return made ? save(ctx, file, *made) : failed(ctx, made.error().detail);
 }
 
 // The first number that no file has yet.
@@ -101,7 +100,7 @@ messages::result<std::string> read_of_authority(std::string file, const std::str
   return text;
 }
 
-int create_certificate(const command& self, const texts& args, const terminal& with) {
+int create_certificate(command_context& ctx) {
   bool for_server = false;
   bool for_client = false;
   bool for_cli = false;
@@ -113,8 +112,7 @@ int create_certificate(const command& self, const texts& args, const terminal& w
   std::int64_t days = 365;
   texts names;
   texts addresses;
-  messages::go_flags flags;
-  flags.add("server", &for_server, "Create a certificate for a server agent.")
+  ctx.flags.add("server", &for_server, "Create a certificate for a server agent.")
       .add("client", &for_client, "Create a certificate for a client agent.")
       .add("cli", &for_cli, "Create a client certificate for the CLI or another HTTP API client.")
       .add("dc", &datacenter, "Datacenter in the certificate's name.")
@@ -127,15 +125,15 @@ int create_certificate(const command& self, const texts& args, const terminal& w
            "Additional DNS subject alternative name. Can be repeated.")
       .add("additional-ipaddress", &addresses,
            "Additional IP subject alternative name. Can be repeated.");
-  if (const auto done = read_flags(self, flags, args, with))
+  if (const auto done = ctx.parse_without_client())
     return *done;
   if (for_server + for_client + for_cli != 1)
-    return failed(with, "Please provide either -server, -client, or -cli");
+    return failed(ctx, "Please provide either -server, -client, or -cli");
   const char* const kind = for_server ? "server" : for_client ? "client" : "cli";
   const auto authority = read_of_authority(authority_file, domain);
   const auto key = read_of_authority(key_file, domain);
   if (!authority || !key)
-    return failed(with, (authority ? key : authority).error().detail);
+    return failed(ctx, (authority ? key : authority).error().detail);
   certificates::certificate_request request;
   request.common_name = fmt::format("{}.{}.{}", kind, datacenter, domain);
   request.not_before_unix_s = now_unix_s();
@@ -150,14 +148,14 @@ int create_certificate(const command& self, const texts& args, const terminal& w
     request.addresses.emplace_back("127.0.0.1");
   request.addresses.insert(request.addresses.end(), addresses.begin(), addresses.end());
   if (for_server)
-    with.out(
+    ctx.out(
         "==> WARNING: Any host with a server certificate and its key can join as a\n"
         "    server and read all cluster state, including CA keys and ACL tokens.\n"
         "    Install them only on servers, and protect them like the CA key.\n");
   const auto certificate = certificates::sign_certificate({*authority, *key}, request);
   if (!certificate)
-    return failed(with, certificate.error().detail);
-  return save(with, free_name(fmt::format("{}-{}-{}", datacenter, kind, domain)), *certificate);
+    return failed(ctx, certificate.error().detail);
+  return save(ctx, free_name(fmt::format("{}-{}-{}", datacenter, kind, domain)), *certificate);
 }
 
 }  // namespace

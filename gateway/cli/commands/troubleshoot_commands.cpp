@@ -2,6 +2,7 @@
 #include <csignal>
 
 #include "actors/runtime/outside.hpp"
+#include "gateway/cli/command_context.hpp"
 #include "gateway/cli/commands/mesh_commands.hpp"
 #include "gateway/cli/commands/proxy_lookup.hpp"
 #include "gateway/cli/environment.hpp"
@@ -18,45 +19,44 @@ struct examined_proxy {
   std::string admin_endpoint = "localhost:19000";
   std::string proxy_id;
   std::string sidecar_for;
-  api_client client;
-  messages::go_flags flags;
+  bool has_endpoint_flag = false;
 
-  std::optional<int> read(const command& self, const std::vector<std::string>& args,
-                          const terminal& with) {
-    flags
+  std::optional<int> parse(command_context& ctx) {
+    ctx.flags
         .add("envoy-admin-endpoint", &admin_endpoint, "Address of Envoy's admin API, as host:port.")
         .add("proxy-id", &proxy_id, "Query the agent about the proxy with this service ID.")
         .add("sidecar-for", &sidecar_for, "Query the agent about the sidecar of this service ID.")
         .variable("ENVOY_ADMIN_ENDPOINT", "Default for -envoy-admin-endpoint.");
     admin_endpoint = from_environment("ENVOY_ADMIN_ENDPOINT", admin_endpoint);
-    client.add_flags(flags);
-    if (const auto done = read_flags(self, flags, args, with))
+    if (const auto done = ctx.parse())
       return done;
-    if (!flags.rest().empty())
-      return wrong_words(self, flags, "Should have no non-flag arguments.", with);
+    if (!ctx.flags.rest().empty())
+      return ctx.usage_error("Should have no non-flag arguments.");
     if (!proxy_id.empty() && !sidecar_for.empty())
-      return wrong_words(self, flags, "Give only one of -proxy-id and -sidecar-for.", with);
+      return ctx.usage_error("Give only one of -proxy-id and -sidecar-for.");
+    has_endpoint_flag = ctx.flags.given("envoy-admin-endpoint");
     return std::nullopt;
   }
 
   bool asks_agent() const { return !proxy_id.empty() || !sidecar_for.empty(); }
-  bool asks_envoy() const { return !asks_agent() || flags.given("envoy-admin-endpoint"); }
+  bool asks_envoy() const { return !asks_agent() || has_endpoint_flag; }
 
-  messages::result<messages::ProxyConfig> config() const {
+  messages::result<messages::ProxyConfig> config(const api_client& client) const {
     const auto id = proxy_id.empty() ? find_sidecar_id(client, sidecar_for) : proxy_id;
     return id ? read_proxy_config(client, *id) : id.error();
   }
 };
 
-void diagnose_by_agent(const examined_proxy& proxy, const std::string& upstream, diagnosis& to) {
-  const auto config = proxy.config();
+void diagnose_by_agent(const api_client& client, const examined_proxy& proxy,
+                       const std::string& upstream, diagnosis& to) {
+  const auto config = proxy.config(client);
   to.begin_section("Proxy " +
                    (config ? config->service().id() : proxy.proxy_id + proxy.sidecar_for));
   if (config) {
-    check_proxy(proxy.client, *config, to);
+    check_proxy(client, *config, to);
     if (upstream.empty())
       check_own_application(*config, to);
-    check_upstreams(proxy.client, *config, upstream, to);
+    check_upstreams(client, *config, upstream, to);
   } else if (config.error().code == messages::errc::forbidden) {
     to.skip("All checks through the agent: " + config.error().detail,
             "Use a token with service:write on the service, such as the proxy's own. If this is "
@@ -67,25 +67,23 @@ void diagnose_by_agent(const examined_proxy& proxy, const std::string& upstream,
   }
 }
 
-int troubleshoot_proxy(const command& self, const std::vector<std::string>& args,
-                       const terminal& with) {
+int troubleshoot_proxy(command_context& ctx) {
   std::string upstream;
   std::string envoy_id;
   std::string ip;
   examined_proxy proxy;
-  proxy.flags.add("upstream", &upstream, "Name of the upstream to check. Default: all.")
+  ctx.flags.add("upstream", &upstream, "Name of the upstream to check. Default: all.")
       .add("upstream-envoy-id", &envoy_id,
            "Envoy's name of an explicit upstream, as `troubleshoot upstreams` lists it.")
       .add("upstream-ip", &ip, "Address that the application dials, for a transparent proxy.");
-  if (const auto done = proxy.read(self, args, with))
+  if (const auto done = proxy.parse(ctx))
     return *done;
   if (!envoy_id.empty() && !ip.empty())
-    return wrong_words(self, proxy.flags, "Give only one of -upstream-envoy-id and -upstream-ip.",
-                       with);
+    return ctx.usage_error("Give only one of -upstream-envoy-id and -upstream-ip.");
   std::signal(SIGPIPE, SIG_IGN);  // a sidecar closes the trial connection
   diagnosis found;
   if (proxy.asks_agent())
-    diagnose_by_agent(proxy, upstream.empty() ? envoy_id : upstream, found);
+    diagnose_by_agent(ctx.client, proxy, upstream.empty() ? envoy_id : upstream, found);
   if (proxy.asks_envoy() || !ip.empty()) {
     if (const auto envoy = read_envoy_state(proxy.admin_endpoint)) {
       check_envoy(*envoy, actors::unix_now_ns() / 1'000'000'000, found);
@@ -103,26 +101,25 @@ int troubleshoot_proxy(const command& self, const std::vector<std::string>& args
                  "-sidecar-for.");
     }
   }
-  with.out(found.text());
+  ctx.out(found.text());
   return found.is_clean() ? 0 : 1;
 }
 
-int troubleshoot_upstreams(const command& self, const std::vector<std::string>& args,
-                           const terminal& with) {
+int troubleshoot_upstreams(command_context& ctx) {
   examined_proxy proxy;
-  if (const auto done = proxy.read(self, args, with))
+  if (const auto done = proxy.parse(ctx))
     return *done;
   if (proxy.asks_agent()) {
-    const auto config = proxy.config();
+    const auto config = proxy.config(ctx.client);
     if (!config)
-      return failed_request(with, "Error reading the proxy's configuration", config.error());
-    with.out(list_upstreams(*config));
+      return failed_request(ctx, "Error reading the proxy's configuration", config.error());
+    ctx.out(list_upstreams(*config));
   }
   if (proxy.asks_envoy()) {
     const auto envoy = read_envoy_state(proxy.admin_endpoint);
     if (!envoy)
-      return failed_request(with, "Error reading Envoy's admin API", envoy.error());
-    with.out(list_envoy_upstreams(*envoy));
+      return failed_request(ctx, "Error reading Envoy's admin API", envoy.error());
+    ctx.out(list_envoy_upstreams(*envoy));
   }
   return 0;
 }

@@ -4,8 +4,7 @@
 
 #include <fmt/format.h>
 
-#include "gateway/cli/api_client.hpp"
-#include "gateway/cli/command.hpp"
+#include "gateway/cli/command_context.hpp"
 #include "gateway/cli/json_text.hpp"
 #include "gateway/cli/output_format.hpp"
 #include "gateway/cli/table.hpp"
@@ -39,41 +38,33 @@ std::string version_table(const boost::json::object& status) {
   return table(rows);
 }
 
-int show_upgrade(const command& self, const std::vector<std::string>& args, const terminal& with) {
-  output_format format;
-  api_client client;
-  messages::go_flags flags;
-  format.add_flag(flags);
-  client.add_flags(flags);
-  if (const auto done = format.read_flags(self, flags, args, with))
+int show_upgrade(command_context& ctx) {
+  ctx.add_format_flag();
+  if (const auto done = ctx.parse())
     return *done;
-  if (!flags.rest().empty())
-    return wrong_words(self, flags, "Error: this command takes no arguments", with);
-  const auto response = client.expect("GET", "/v1/operator/upgrade/status");
+  if (!ctx.flags.rest().empty())
+    return ctx.usage_error("Error: this command takes no arguments");
+  const auto response = ctx.client.expect("GET", "/v1/operator/upgrade/status");
   if (!response)
-    return failed_request(with, "Error reading the upgrade status", response.error());
+    return failed_request(ctx, "Error reading the upgrade status", response.error());
   const auto status = object_of(response->body);
-  if (format.is_json())
-    show_json(response->body, with);
+  if (ctx.is_json())
+    show_json(response->body, ctx);
   else
-    with.out(upgrade_summary(status) + "\n" + version_table(status));
+    ctx.out(upgrade_summary(status) + "\n" + version_table(status));
   if (bool_at(status, "ResultsFilteredByACLs"))
-    with.err("Some clients are not listed: the token lacks node:read on them\n");
+    ctx.err("Some clients are not listed: the token lacks node:read on them\n");
   return 0;
 }
 
-int finalize_upgrade(const command& self, const std::vector<std::string>& args,
-                     const terminal& with) {
-  api_client client;
-  messages::go_flags flags;
-  client.add_flags(flags);
-  if (const auto done = read_flags(self, flags, args, with))
+int finalize_upgrade(command_context& ctx) {
+  if (const auto done = ctx.parse())
     return *done;
-  if (!flags.rest().empty())
-    return wrong_words(self, flags, "Error: this command takes no arguments", with);
-  if (const auto response = client.expect("PUT", "/v1/operator/upgrade/finalize"); !response)
-    return failed_request(with, "Error", response.error());
-  with.out(
+  if (!ctx.flags.rest().empty())
+    return ctx.usage_error("Error: this command takes no arguments");
+  if (const auto response = ctx.client.expect("PUT", "/v1/operator/upgrade/finalize"); !response)
+    return failed_request(ctx, "Error", response.error());
+  ctx.out(
       "The upgrade is finalized: all features are available, and servers cannot be rolled back\n");
   return 0;
 }

@@ -5,7 +5,7 @@
 #include <fmt/format.h>
 
 #include "gateway/cli/api_client.hpp"
-#include "gateway/cli/command.hpp"
+#include "gateway/cli/command_context.hpp"
 #include "gateway/cli/json_text.hpp"
 #include "gateway/cli/output_format.hpp"
 #include "gateway/cli/table.hpp"
@@ -98,34 +98,27 @@ std::string billable_totals(const usage_by_datacenter& all) {
   return fmt::format("Billable Service Instances Total: {}\n{}", total, lines);
 }
 
-int show_instances(const command& self, const std::vector<std::string>& args,
-                   const terminal& with) {
+int show_instances(command_context& ctx) {
   bool of_all = false;
   bool only_billable = false;
   bool only_mesh = false;
-  output_format format;
-  api_client client;
-  messages::go_flags flags;
-  format.add_flag(flags);
-  flags.add("all-datacenters", &of_all, "Report on all known datacenters.")
+  ctx.add_format_flag();
+  ctx.flags.add("all-datacenters", &of_all, "Report on all known datacenters.")
       .add("billable", &only_billable,
            "Report only regular service instances, without proxies and gateways.")
       .add("connect", &only_mesh, "Report only service mesh instances.");
-  client.add_flags(flags);
-  if (const auto done = format.read_flags(self, flags, args, with))
+  if (const auto done = ctx.parse())
     return *done;
-  if (only_billable && only_mesh) {
-    with.err("Cannot specify both -billable and -connect flags\n");
-    return 1;
-  }
+  if (only_billable && only_mesh)
+    return ctx.fail("Cannot specify both -billable and -connect flags");
   api_client::parameters query;
   if (of_all)
     query.emplace_back("global", "");
-  const auto answer = client.expect("GET", "/v1/operator/usage", query);
+  const auto answer = ctx.client.expect("GET", "/v1/operator/usage", query);
   if (!answer)
-    return failed_request(with, "Error fetching usage information", answer.error());
-  if (format.is_json()) {
-    show_json(answer->body, with);
+    return failed_request(ctx, "Error fetching usage information", answer.error());
+  if (ctx.is_json()) {
+    show_json(answer->body, ctx);
     return 0;
   }
   usage_by_datacenter all;
@@ -133,28 +126,24 @@ int show_instances(const command& self, const std::vector<std::string>& args,
   for (const auto& each : usage)
     all[std::string(each.key())] = object_at(usage, each.key());
   if (!only_mesh)
-    with.out(billable_totals(all) + "\nBillable Services\n" + table_of_services(all, of_all) +
-             "\nNodes\n" + table_of_nodes(all) + "\n");
+    ctx.out(billable_totals(all) + "\nBillable Services\n" + table_of_services(all, of_all) +
+            "\nNodes\n" + table_of_nodes(all) + "\n");
   if (!only_billable)
-    with.out("Connect Services\n" + table_of_mesh(all, of_all));
+    ctx.out("Connect Services\n" + table_of_mesh(all, of_all));
   return 0;
 }
 
-int show_callers(const command& self, const std::vector<std::string>& args, const terminal& with) {
-  api_client client;
-  output_format format;
-  messages::go_flags flags;
-  format.add_flag(flags);
-  client.add_flags(flags);
-  if (const auto done = format.read_flags(self, flags, args, with))
+int show_callers(command_context& ctx) {
+  ctx.add_format_flag();
+  if (const auto done = ctx.parse())
     return *done;
-  if (!flags.rest().empty())
-    return wrong_usage(with, "Too many arguments (expected 0)");
-  const auto answer = client.expect("GET", "/v1/agent/callers");
+  if (!ctx.flags.rest().empty())
+    return wrong_usage(ctx, "Too many arguments (expected 0)");
+  const auto answer = ctx.client.expect("GET", "/v1/agent/callers");
   if (!answer)
-    return failed_request(with, "Error fetching the agent's callers", answer.error());
-  if (format.is_json()) {
-    show_json(answer->body, with);
+    return failed_request(ctx, "Error fetching the agent's callers", answer.error());
+  if (ctx.is_json()) {
+    show_json(answer->body, ctx);
     return 0;
   }
   rows lines{{"Origin", "Accessor ID", "Load", "Reads/s", "Writes/s", "Bytes/s", "Shed/s"}};
@@ -170,30 +159,26 @@ int show_callers(const command& self, const std::vector<std::string>& args, cons
                      figure("Load", 3), figure("Reads", 1), figure("Writes", 1), figure("Bytes", 0),
                      figure("Shed", 1)});
   }
-  with.out(table(lines));
+  ctx.out(table(lines));
   return 0;
 }
 
 // Consul has such a report in its paid edition alone: the agent says so.
-int report_utilization(const command& self, const std::vector<std::string>& args,
-                       const terminal& with) {
+int report_utilization(command_context& ctx) {
   std::string message;
   std::string output;
   bool only_today = false;
   bool is_sure = false;
-  api_client client;
-  messages::go_flags flags;
-  flags.add("message", &message, "Accepted for compatibility; has no effect.")
+  ctx.flags.add("message", &message, "Accepted for compatibility; has no effect.")
       .add("output", &output, "Accepted for compatibility; has no effect.")
       .add("today-only", &only_today, "Accepted for compatibility; has no effect.")
       .add("y", &is_sure, "Accepted for compatibility; has no effect.");
-  client.add_flags(flags);
-  if (const auto done = read_flags(self, flags, args, with))
+  if (const auto done = ctx.parse())
     return *done;
-  const auto answer = client.expect("GET", "/v1/operator/utilization");
+  const auto answer = ctx.client.expect("GET", "/v1/operator/utilization");
   if (!answer)
-    return failed_request(with, "Error generating utilization report", answer.error());
-  with.out(answer->body);
+    return failed_request(ctx, "Error generating utilization report", answer.error());
+  ctx.out(answer->body);
   return 0;
 }
 

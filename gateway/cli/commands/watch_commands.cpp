@@ -7,7 +7,7 @@
 
 #include "actors/agent/watches/watch_core.hpp"
 #include "gateway/cli/api_client.hpp"
-#include "gateway/cli/command.hpp"
+#include "gateway/cli/command_context.hpp"
 #include "gateway/cli/json_text.hpp"
 #include "gateway/cli/user_program.hpp"
 #include "messages/go_compat/go_quote.hpp"
@@ -156,28 +156,22 @@ int follow_news(api_client& client, const watch_plan& plan, const std::vector<st
   return signal ? exit_code_for_signal(*signal) : 0;
 }
 
-int watch(const command& self, const std::vector<std::string>& args, const terminal& with) {
+int watch(command_context& ctx) {
   watch_wishes wanted;
-  api_client client;
-  messages::go_flags flags;
-  wanted.add_flags(flags);
-  client.add_flags(flags);
-  if (const auto done = read_flags(self, flags, args, with))
+  wanted.add_flags(ctx.flags);
+  if (const auto done = ctx.parse())
     return *done;
   if (wanted.type.empty())
-    return wrong_words(self, flags, "Watch type must be specified", with);
+    return ctx.usage_error("Watch type must be specified");
   auto plan = wanted.plan();
-  if (!plan) {
-    with.err(plan.error().detail + "\n");
-    return 1;
-  }
-  plan->spans_datacenters = messages::is_source_list(client.datacenter());
+  if (!plan)
+    return ctx.fail(plan.error().detail);
+  plan->spans_datacenters = messages::is_source_list(ctx.client.datacenter());
   if (plan->spans_datacenters && wanted.type != "service" && wanted.type != "services")
-    return wrong_words(self, flags, "Only the types service and services take several datacenters",
-                       with);
-  if (const auto agent = client.expect("GET", "/v1/agent/self"); !agent)
-    return failed_request(with, "Error querying Consul agent", agent.error());
-  return follow_news(client, *plan, flags.rest(), wanted.by_shell, with);
+    return ctx.usage_error("Only the types service and services take several datacenters");
+  if (const auto agent = ctx.client.expect("GET", "/v1/agent/self"); !agent)
+    return failed_request(ctx, "Error querying Consul agent", agent.error());
+  return follow_news(ctx.client, *plan, ctx.flags.rest(), wanted.by_shell, ctx);
 }
 
 }  // namespace

@@ -3,6 +3,8 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
+#include "gateway/cli/command_context.hpp"
+
 namespace troupe::gateway::cli {
 namespace {
 
@@ -10,14 +12,13 @@ using ::testing::AllOf;
 using ::testing::HasSubstr;
 using ::testing::Not;
 
-int greet(const command& self, const std::vector<std::string>& args, const terminal& with) {
+int greet(command_context& ctx) {
   bool loud = false;
   std::string address;
-  messages::go_flags flags;
-  flags.add("loud", &loud, ".Shouts, as in C:\\.")
+  ctx.flags.add("loud", &loud, ".Shouts, as in C:\\.")
       .heading("Common")
       .add("address", &address, "Whose.");
-  if (const auto done = read_flags(self, flags, args, with))
+  if (const auto done = ctx.parse_without_client())
     return *done;
   ADD_FAILURE() << "the manual ran a command";
   return 0;
