@@ -10,6 +10,7 @@
 #include "actors/runtime/text_file.hpp"
 #include "gateway/cli/conversation.hpp"
 #include "gateway/cli/environment.hpp"
+#include "gateway/cli/response_check.hpp"
 #include "gateway/http/exact_name.hpp"
 #include "gateway/http/kv/kv_key.hpp"
 #include "messages/error_reason.hpp"
@@ -253,6 +254,8 @@ result<http_answer> api_client::send(const std::string& method, const std::strin
     }
     place.server_name = tls_server_name_.empty() ? url->host : without_port(tls_server_name_);
     auto answer = converse(place, *what, bodies);
+    if (answer && answer->is_filtered && on_filtered_)
+      on_filtered_();
     if (answer && !leads_elsewhere(*answer))
       return answer;
     auto done = answer ? redirect(*answer, *url, *what) : answer.error();
@@ -273,12 +276,14 @@ result<http_answer> api_client::request(const std::string& method, const std::st
 
 result<void> api_client::move(const std::string& method, const std::string& path, parameters query,
                               const long_bodies& bodies) const {
-  const auto answer = send(method, path, std::move(query), {}, bodies);
-  if (!answer)
-    return answer.error();
-  if (answer->status != 200)
-    return unexpected(*answer);
-  return {};
+  const auto response =
+      check_head(method, path, send(method, path, std::move(query), {}, bodies), {200});
+  if (!response)
+    return response.error();
+  if (bodies.show)
+    return {};
+  const auto parsed = parse_response(method, path, response->body);
+  return parsed ? result<void>() : unreadable_response(method, path, parsed.error().detail);
 }
 
 result<void> api_client::follow(const std::string& path, parameters query,
@@ -295,17 +300,27 @@ result<void> api_client::upload(const std::string& path, const std::string& file
   return move("PUT", path, std::move(query), {.sent = file});
 }
 
-result<http_answer> api_client::expect(const std::string& method, const std::string& path,
-                                       parameters query, const std::string& body,
-                                       const std::vector<int>& accepted) const {
-  auto answer = request(method, path, std::move(query), body);
-  if (!answer)
-    return answer;
-  for (const int status : accepted) {
-    if (answer->status == status)
-      return answer;
-  }
-  return unexpected(*answer);
+result<http_answer> api_client::check_head(const std::string& method, const std::string& path,
+                                           result<http_answer> response,
+                                           const std::vector<int>& accepted) {
+  if (!response)
+    return response;
+  const int status = response->status;
+  if (std::ranges::find(accepted, status) == accepted.end())
+    return unexpected(*response);
+  if (response->is_html)
+    return unreadable_response(method, path,
+                               fmt::format("the body is HTML, with status {}", status));
+  // A proxy's 404 does not mean that there are no keys.
+  if (status == 404 && response->index == 0 && path.starts_with(key_path("")))
+    return unreadable_response(method, path, "status 404 without X-Consul-Index");
+  return response;
+}
+
+api_client api_client::quiet() const {
+  auto copy = *this;
+  copy.on_filtered_ = nullptr;
+  return copy;
 }
 
 std::string key_path(std::string_view key) {

@@ -4,11 +4,14 @@
 #include <functional>
 #include <string>
 #include <string_view>
+#include <type_traits>
 #include <utility>
 #include <vector>
 
 #include "actors/runtime/target_url.hpp"
 #include "gateway/cli/conversation.hpp"
+#include "gateway/cli/response.hpp"
+#include "gateway/cli/response_check.hpp"
 #include "messages/go_compat/go_flags.hpp"
 #include "messages/result.hpp"
 
@@ -25,6 +28,11 @@ class api_client {
   void run_in_agent(own_api api) { own_api_ = std::move(api); }
   bool runs_in_agent() const { return static_cast<bool>(own_api_); }
 
+  // Called, also by copies, for each response from which ACLs have removed results.
+  void on_filtered(std::function<void()> notify) { on_filtered_ = std::move(notify); }
+  // A copy that does not call it, for lookups that are not the command's output.
+  api_client quiet() const;
+
   // What requests mind from now on, and what they end by; it outlives them.
   void mind(attention* what) { minding_ = what; }
   // Answers are never older than the leader's, whatever the flags say.
@@ -40,10 +48,26 @@ class api_client {
                                         parameters query = {}, const std::string& body = {}) const;
 
   // As request(), and any status but those in `accepted` is a failure too:
-  // "Unexpected response code: 500 (why)".
-  messages::result<http_answer> expect(const std::string& method, const std::string& path,
-                                       parameters query = {}, const std::string& body = {},
-                                       const std::vector<int>& accepted = {200}) const;
+  // "Unexpected response code: 500 (why)". So is a body that does not fit the route's schema, or T:
+  // a type of response.hpp, bool, a JSON value, a message or a vector of messages.
+  template <class T = confirmation>
+  messages::result<typed_response<T>> expect(const std::string& method, const std::string& path,
+                                             parameters query = {}, const std::string& body = {},
+                                             const std::vector<int>& accepted = {200}) const {
+    auto sent = check_head(method, path, send(method, path, std::move(query), body), accepted);
+    if (!sent)
+      return sent.error();
+    typed_response<T> typed{*std::move(sent)};
+    if constexpr (!std::is_same_v<T, raw_body>) {
+      if (typed.status != 200)
+        return typed;
+      auto parsed = parse_response(method, path, typed.body);
+      const auto decoded = parsed ? decode_body(*std::move(parsed), typed.value) : parsed.error();
+      if (!decoded)
+        return unreadable_response(method, path, decoded.error().detail);
+    }
+    return typed;
+  }
 
   // GET of an answer without an end: `show` gets its pieces as they come. Returns once the agent
   // has ended it. Fails as expect() does.
@@ -64,6 +88,10 @@ class api_client {
   messages::result<http_answer> send(const std::string& method, const std::string& path,
                                      parameters query, const std::string& body,
                                      const long_bodies& bodies = {}) const;
+  static messages::result<http_answer> check_head(const std::string& method,
+                                                  const std::string& path,
+                                                  messages::result<http_answer> response,
+                                                  const std::vector<int>& accepted);
   messages::result<void> move(const std::string& method, const std::string& path, parameters query,
                               const long_bodies& bodies) const;
   messages::result<http_request> make_request(const std::string& method,
@@ -88,6 +116,7 @@ class api_client {
   std::string namespace_;
   std::string partition_;
   own_api own_api_;
+  std::function<void()> on_filtered_;
   bool stale_ = false;
   attention* minding_ = nullptr;  // null: nothing
 };

@@ -13,7 +13,12 @@ int command::run(std::vector<std::string> args, const terminal& with) const {
 
 command_context::command_context(const command& which, std::vector<std::string> arguments,
                                  const terminal& with)
-    : terminal(with), self(which), args(std::move(arguments)) {}
+    : terminal(with), self(which), args(std::move(arguments)) {
+  client.on_filtered([this] {
+    if (!has_warned_of_acls_.exchange(true))
+      err("Warning: ACLs hide some results from this token\n");
+  });
+}
 
 void command_context::add_format_flag(const std::string& help) {
   flags.add("format", &format_, help);

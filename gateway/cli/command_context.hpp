@@ -1,6 +1,7 @@
 // One run of a command: its terminal, arguments, flags and API client.
 #pragma once
 
+#include <atomic>
 #include <optional>
 #include <string>
 #include <string_view>
@@ -39,6 +40,7 @@ class command_context : public terminal {
 
  private:
   std::string format_ = "pretty";
+  std::atomic<bool> has_warned_of_acls_ = false;  // copies of the client run in other threads
 };
 
 }  // namespace troupe::gateway::cli

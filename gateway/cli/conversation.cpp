@@ -30,6 +30,10 @@ result<http_client::response> run_transfer(http_client::transfer& running, atten
   }
 }
 
+bool is_web_page(const http_client::response& head) {
+  return head.header("content-type").starts_with("text/html");
+}
+
 // Only `attention` limits the time of a command's request, and no proxy is used.
 http_request direct_and_unlimited(http_request what) {
   what.timeout = what.connect_timeout = what.stall_timeout = {};
@@ -44,7 +48,7 @@ result<http_answer> converse(const agent_place& with, const http_request& what,
   constexpr auto body_bytes_max = messages::limits::request_body_bytes_max;
   http_answer answer;
   const auto on_body = [&](const http_client::response& head, std::string_view piece) {
-    if (bodies.show && head.status == 200)
+    if (bodies.show && head.status == 200 && !is_web_page(head))
       bodies.show(piece);
     else
       answer.body += piece;
@@ -68,6 +72,7 @@ result<http_answer> converse(const agent_place& with, const http_request& what,
   if (!bodies.show && answer.body.size() > body_bytes_max)
     return failure{errc::io, "body limit exceeded"};
   answer.status = head->status;
+  answer.is_html = is_web_page(*head);
   answer.location = head->header("location");
   answer.restart_required = head->header("x-troupe-restart-required");
   answer.unreachable = head->header("x-troupe-unreachable");

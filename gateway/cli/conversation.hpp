@@ -26,6 +26,7 @@ struct http_answer {
   messages::error_reason reason{};  // of an error
   std::string unreachable{};        // X-Troupe-Unreachable
   std::string denied{};             // X-Troupe-Denied
+  bool is_html = false;             // by Content-Type: a proxy's page, since the API has none
 };
 
 // How an agent is reached.

@@ -11,20 +11,6 @@ namespace troupe::gateway::cli {
 
 namespace json = boost::json;
 
-std::vector<json::value> elements(std::string_view text) {
-  json::error_code malformed;
-  const json::value parsed = json::parse(json::string_view(text.data(), text.size()), malformed);
-  if (malformed || !parsed.is_array())
-    return {};
-  return {parsed.as_array().begin(), parsed.as_array().end()};
-}
-
-json::object object_of(std::string_view text) {
-  json::error_code malformed;
-  const json::value parsed = json::parse(json::string_view(text.data(), text.size()), malformed);
-  return malformed || !parsed.is_object() ? json::object{} : parsed.as_object();
-}
-
 std::string text_at(const json::object& object, std::string_view name) {
   const json::value* found = object.if_contains({name.data(), name.size()});
   if (found == nullptr || !found->is_string())

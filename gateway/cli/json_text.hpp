@@ -12,17 +12,12 @@
 
 namespace troupe::gateway::cli {
 
-// The elements of an array; none if the text is anything else.
-std::vector<boost::json::value> elements(std::string_view text);
-// An object; empty if the text is anything else.
-boost::json::object object_of(std::string_view text);
-
-// A text field; "" if it is absent, null or no text.
+// For objects whose types response_check has checked, and for opaque ones such as a proxy's Config.
+// An absent or null field is empty, 0 or false.
 std::string text_at(const boost::json::object& object, std::string_view name);
 // A whole number as text; "0" if it is absent.
 std::string number_at(const boost::json::object& object, std::string_view name);
 boost::json::object object_at(const boost::json::object& object, std::string_view name);
-// False if it is absent or not a boolean.
 bool bool_at(const boost::json::object& object, std::string_view name);
 // The elements of an array field that are objects, or strings.
 std::vector<boost::json::object> objects_in(const boost::json::object& object,

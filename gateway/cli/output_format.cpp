@@ -1,5 +1,6 @@
 #include "gateway/cli/output_format.hpp"
 
+#include "gateway/cli/response_check.hpp"
 #include "messages/json/json_writer.hpp"
 
 namespace troupe::gateway::cli {
@@ -56,12 +57,10 @@ void show_json(const json::value& what, const terminal& with) {
 }
 
 void show_json(std::string_view answer, const terminal& with) {
-  json::error_code malformed;
-  const auto parsed = json::parse(json::string_view(answer.data(), answer.size()), malformed);
-  if (malformed)
-    with.out(std::string(answer) + "\n");
+  if (const auto parsed = parse_json(answer))
+    show_json(*parsed, with);
   else
-    show_json(parsed, with);
+    with.out(std::string(answer) + "\n");
 }
 
 }  // namespace troupe::gateway::cli

@@ -5,10 +5,10 @@
 namespace troupe::gateway::cli {
 
 messages::result<own_agent> find_own_agent(const api_client& client) {
-  const auto self = client.expect("GET", "/v1/agent/self");
+  const auto self = client.expect<json_object>("GET", "/v1/agent/self");
   if (!self)
     return self.error();
-  const auto config = object_at(object_of(self->body), "Config");
+  const auto config = object_at(self->value, "Config");
   return own_agent{text_at(config, "NodeName"), text_at(config, "Datacenter")};
 }
 

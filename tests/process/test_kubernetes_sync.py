@@ -284,6 +284,7 @@ def test_nothing_is_removed_without_complete_lists(site, closed_port):
         ("continue=", 410, "listing again"),
         ("continue=", b'{"kind": "EndpointSliceList", "metadata": {"resourceVersion": "1"}, "items": [', "not a list"),
         ("/services", b"{}", "not a list"),
+        ("/services", b'{"kind": "ServiceList", "metadata": {"resourceVersion": "1"}, "items": [7]}', "has the type"),
     ):
         proxy.hook = lambda path, marker=marker, outcome=outcome: outcome if marker in path else path
         site.start(flag).logs(error).stop()

@@ -183,7 +183,7 @@ class capture {
   }
 
   void save_crash_reports() {
-    const auto reports = client_.expect("GET", "/v1/agent/crashes");
+    const auto reports = client_.expect<gateway::cli::raw_body>("GET", "/v1/agent/crashes");
     if (!reports)
       return warn("crashes", reports.error().detail);
     if (reports->body.empty())
@@ -247,8 +247,9 @@ class capture {
     const auto seconds = std::chrono::duration_cast<std::chrono::seconds>(wanted_->interval) / 2;
     bool has_any = false;
     for (const auto& [name, file] : profiles) {
-      const auto answer = asker.expect("GET", std::string("/debug/pprof/") + name,
-                                       {{"seconds", std::to_string(seconds.count())}});
+      const auto answer =
+          asker.expect<gateway::cli::raw_body>("GET", std::string("/debug/pprof/") + name,
+                                               {{"seconds", std::to_string(seconds.count())}});
       if (!answer)
         continue;
       std::ofstream(folder_ / file, std::ios::binary) << answer->body;
@@ -301,19 +302,19 @@ int debug(command_context& ctx) {
     wanted.duration = std::max(duration_min, wanted.interval);
   if (const auto valid = wanted.check(); !valid)
     return refuse("Capture validation failed: " + valid.error().detail);
-  const auto agent = ctx.client.expect("GET", "/v1/agent/self");
+  const auto agent = ctx.client.expect<boost::json::object>("GET", "/v1/agent/self");
   if (!agent)
     return refuse("Capture validation failed: error querying target agent: " +
                   agent.error().detail);
-  if (wanted.has("pprof") && !ctx.client.expect("GET", "/debug/pprof/heap")) {
+  if (wanted.has("pprof") &&
+      !ctx.client.expect<gateway::cli::raw_body>("GET", "/debug/pprof/heap")) {
     wanted.leave_out("pprof");
     if (wanted.captured.empty())
       return refuse(
           "Capture validation failed: profiling is disabled: set enable_debug on the agent");
     ctx.out("    Skipping pprof: set enable_debug on the agent to capture profiles\n");
   }
-  const auto version =
-      text_at(object_at(gateway::cli::object_of(agent->body), "Config"), "Version");
+  const auto version = text_at(object_at(agent->value, "Config"), "Version");
   std::signal(SIGPIPE, SIG_IGN);  // it asks from several threads
   std::error_code failed;
   std::filesystem::create_directories(wanted.output, failed);

@@ -164,11 +164,11 @@ int make_token(command_context& ctx) {
     wanted["Services"] = boost::json::array(services.begin(), services.end());
   if (no_services)
     wanted["NoServices"] = true;
-  const auto answer =
-      ctx.client.expect("PUT", "/v1/operator/join-token", {}, boost::json::serialize(wanted));
+  const auto answer = ctx.client.expect<boost::json::object>("PUT", "/v1/operator/join-token", {},
+                                                             boost::json::serialize(wanted));
   if (!answer)
     return ctx.fail("Error creating a join token: " + answer.error().detail);
-  const auto made = gateway::cli::object_of(answer->body);
+  const auto& made = answer->value;
   const auto issued = certificates::read_join_token(gateway::cli::text_at(made, "Token"));
   if ((no_services || !services.empty()) && !(issued && issued->services))
     return ctx.fail(

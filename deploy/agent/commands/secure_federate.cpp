@@ -21,7 +21,6 @@ namespace troupe::agent {
 namespace {
 
 using gateway::cli::api_client;
-using gateway::cli::object_of;
 using gateway::cli::text_at;
 using messages::errc;
 using messages::failure;
@@ -51,11 +50,11 @@ result<std::string> request_federation_token(const api_client& client,
                                    {"Renew", order.renew},
                                    {"Uses", order.uses},
                                    {"TTL", order.ttl}};
-  const auto answer =
-      client.expect("PUT", "/v1/operator/join-token", {}, boost::json::serialize(wanted));
+  const auto answer = client.expect<boost::json::object>("PUT", "/v1/operator/join-token", {},
+                                                         boost::json::serialize(wanted));
   if (!answer)
     return answer.error();
-  auto token = text_at(object_of(answer->body), "Token");
+  auto token = text_at(answer->value, "Token");
   const auto issued = messages::certificates::read_join_token(token);
   if (!issued || !issued->federation)
     return failure{errc::failed, "federation tokens need 0.11.0 on all servers"};
@@ -63,11 +62,11 @@ result<std::string> request_federation_token(const api_client& client,
 }
 
 result<void> check_datacenter_is_new(const api_client& client, const std::string& datacenter) {
-  const auto answer = client.expect("GET", "/v1/catalog/datacenters");
+  const auto answer = client.expect<gateway::cli::string_list>("GET", "/v1/catalog/datacenters");
   if (!answer)
     return answer.error();
-  for (const auto& known : gateway::cli::elements(answer->body)) {
-    if (known.is_string() && std::string_view(known.as_string()) == datacenter)
+  for (const auto& known : answer->value) {
+    if (known == datacenter)
       return failure{errc::conflict,
                      datacenter +
                          " is already federated. Add servers with `troupe secure token -server` "
@@ -84,11 +83,11 @@ bool has_replication_policy(const boost::json::object& token) {
 }
 
 result<void> ensure_replication_policy(const api_client& client) {
-  const auto policies = client.expect("GET", "/v1/acl/policies");
+  const auto policies = client.expect<gateway::cli::object_list>("GET", "/v1/acl/policies");
   if (!policies)
     return policies.error();
-  for (const auto& each : gateway::cli::elements(policies->body)) {
-    if (each.is_object() && text_at(each.as_object(), "Name") == replication_policy_name)
+  for (const auto& each : policies->value) {
+    if (text_at(each, "Name") == replication_policy_name)
       return {};
   }
   const boost::json::object policy{{"Name", replication_policy_name},
@@ -102,26 +101,27 @@ result<void> ensure_replication_policy(const api_client& client) {
 result<std::string> ensure_replication_token(const api_client& client,
                                              const std::string& datacenter) {
   constexpr int acls_disabled = 401;
-  const auto tokens = client.expect("GET", "/v1/acl/tokens", {}, {}, {200, acls_disabled});
+  const auto tokens = client.expect<gateway::cli::object_list>("GET", "/v1/acl/tokens", {}, {},
+                                                               {200, acls_disabled});
   if (!tokens)
     return tokens.error();
   if (tokens->status == acls_disabled)
     return std::string();
   const auto description = "Replication token of " + datacenter;
-  for (const auto& each : gateway::cli::elements(tokens->body)) {
-    if (each.is_object() && text_at(each.as_object(), "Description") == description &&
-        has_replication_policy(each.as_object()))
-      return text_at(each.as_object(), "AccessorID");
+  for (const auto& each : tokens->value) {
+    if (text_at(each, "Description") == description && has_replication_policy(each))
+      return text_at(each, "AccessorID");
   }
   if (auto policy = ensure_replication_policy(client); !policy)
     return policy.error();
   boost::json::object token{{"Description", description}};
   token["Policies"].emplace_array().emplace_back(
       boost::json::object{{"Name", replication_policy_name}});
-  const auto made = client.expect("PUT", "/v1/acl/token", {}, boost::json::serialize(token));
+  const auto made =
+      client.expect<boost::json::object>("PUT", "/v1/acl/token", {}, boost::json::serialize(token));
   if (!made)
     return made.error();
-  return text_at(object_of(made->body), "AccessorID");
+  return text_at(made->value, "AccessorID");
 }
 
 result<std::string> make_federation_token(const api_client& client, const federation_order& order) {

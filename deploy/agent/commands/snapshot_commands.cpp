@@ -37,7 +37,6 @@ using actors::snapshots::schedule_event;
 using gateway::cli::api_client;
 using gateway::cli::failed_request;
 using gateway::cli::object_at;
-using gateway::cli::object_of;
 using gateway::cli::text_at;
 using messages::errc;
 using messages::failure;
@@ -64,10 +63,10 @@ result<std::string> with_parts(const api_client& client, const fs::path& file,
                                const std::string& parts) {
   if (parts.empty())
     return file.string();
-  const auto answer = client.expect("GET", "/v1/agent/self");
+  const auto answer = client.expect<boost::json::object>("GET", "/v1/agent/self");
   if (!answer)
     return answer.error();
-  const auto self = object_of(answer->body);
+  const auto& self = answer->value;
   const auto config = object_at(self, "Config");
   const bool leads = text_at(object_at(object_at(self, "Stats"), "consul"), "leader") == "true";
   std::string name = (file.parent_path() / file.stem()).string();

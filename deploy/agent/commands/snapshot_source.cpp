@@ -58,14 +58,14 @@ messages::result<std::string> target_datacenter(const gateway::cli::api_client& 
   if (const auto own = gateway::cli::find_own_agent(client); own && !own->datacenter.empty())
     return own->datacenter;
   // The token may lack agent:read. This list needs no permission, and starts with the agent's own.
-  const auto listed = client.expect("GET", "/v1/catalog/datacenters");
+  const auto listed = client.expect<gateway::cli::string_list>("GET", "/v1/catalog/datacenters");
   if (!listed)
     return listed.error();
-  const auto names = gateway::cli::elements(listed->body);
-  if (names.empty() || !names.front().is_string())
+  const auto& names = listed->value;
+  if (names.empty())
     return messages::failure{messages::errc::failed,
                              "the agent's datacenter is unknown: give -datacenter"};
-  return std::string(names.front().get_string());
+  return names.front();
 }
 
 }  // namespace

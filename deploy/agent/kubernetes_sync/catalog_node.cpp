@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "gateway/cli/json_text.hpp"
+#include "gateway/cli/response_check.hpp"
 #include "messages/catalog/check_ids.hpp"
 #include "messages/json/json_codec.hpp"
 #include "messages/json/json_writer.hpp"
@@ -11,7 +12,6 @@
 namespace troupe::agent::kubernetes_sync {
 
 using namespace std::chrono_literals;
-using gateway::cli::object_of;
 using gateway::cli::objects_in;
 using gateway::cli::text_at;
 using messages::errc;
@@ -80,10 +80,11 @@ void catalog_node::start_timeout() {
 
 result<void> catalog_node::ensure_node() {
   const auto gossip_check = "CheckID == " + std::string(messages::serf_health_id);
-  const auto checks = client_.expect("GET", "/v1/health/node/" + name_, {{"filter", gossip_check}});
+  const auto checks = client_.expect<gateway::cli::object_list>("GET", "/v1/health/node/" + name_,
+                                                                {{"filter", gossip_check}});
   if (!checks)
     return checks.error();
-  if (!gateway::cli::elements(checks->body).empty())
+  if (!checks->value.empty())
     return failure{errc::failed, "-node-name names an agent, which would remove the instances"};
   const boost::json::object node{
       {"Node", name_},
@@ -104,11 +105,11 @@ result<void> catalog_node::create_session() {
                                     {"NodeChecks", boost::json::array()},
                                     {"TTL", "15s"},
                                     {"LockDelay", "0s"}};
-  const auto made =
-      client_.expect("PUT", "/v1/session/create", {}, boost::json::serialize(session));
+  const auto made = client_.expect<boost::json::object>("PUT", "/v1/session/create", {},
+                                                        boost::json::serialize(session));
   if (!made)
     return made.error();
-  session_ = text_at(object_of(made->body), "ID");
+  session_ = text_at(made->value, "ID");
   return {};
 }
 
@@ -164,19 +165,19 @@ void catalog_node::unlock() {
 
 result<std::vector<synced_instance>> catalog_node::read() {
   start_timeout();
-  const auto services = client_.expect("GET", "/v1/catalog/node-services/" + name_);
+  const auto services =
+      client_.expect<boost::json::object>("GET", "/v1/catalog/node-services/" + name_);
   const auto checks =
-      services ? client_.expect("GET", "/v1/health/node/" + name_) : services.error();
+      services ? client_.expect<gateway::cli::object_list>("GET", "/v1/health/node/" + name_)
+               : services.error();
   if (!checks)
     return checks.error();
   std::map<std::string, std::string> statuses;
-  for (const auto& each : gateway::cli::elements(checks->body)) {
-    const auto* check = each.if_object();
-    if (check != nullptr &&
-        text_at(*check, "CheckID") == readiness_check_id(text_at(*check, "ServiceID")))
-      statuses[text_at(*check, "ServiceID")] = text_at(*check, "Status");
+  for (const auto& check : checks->value) {
+    if (text_at(check, "CheckID") == readiness_check_id(text_at(check, "ServiceID")))
+      statuses[text_at(check, "ServiceID")] = text_at(check, "Status");
   }
-  const auto list = object_of(services->body);
+  const auto& list = services->value;
   if (!list.contains("Services"))
     return failure{errc::failed, "the response does not list the node's services"};
   std::vector<synced_instance> all;
@@ -200,7 +201,9 @@ result<void> catalog_node::write(const write_batch& batch) {
     return failure{errc::failed, response.error().detail};
   if (response->status == 200)
     return {};
-  const auto errors = objects_in(object_of(response->body), "Errors");
+  const auto refusal =
+      gateway::cli::parse_object(response->body, R"({"Errors": [{"OpIndex": 0, "What": ""}]})");
+  const auto errors = refusal ? objects_in(*refusal, "Errors") : gateway::cli::object_list();
   if (errors.empty())
     return failure{errc::bad_request, response->body};
   const auto why = text_at(errors.front(), "What");

@@ -7,6 +7,7 @@
 #include "actors/runtime/http_text.hpp"
 #include "actors/runtime/outside.hpp"
 #include "gateway/cli/json_text.hpp"
+#include "gateway/cli/response_check.hpp"
 #include "messages/error_reason.hpp"
 #include "messages/text/ascii.hpp"
 
@@ -14,7 +15,7 @@ namespace troupe::agent::kubernetes_sync {
 
 using namespace std::chrono_literals;
 using gateway::cli::object_at;
-using gateway::cli::object_of;
+using gateway::cli::parse_object;
 using gateway::cli::text_at;
 using messages::errc;
 using messages::failure;
@@ -26,6 +27,14 @@ constexpr const char* page_objects = "100";
 constexpr std::size_t list_pages_max = 10'000;
 // Room for a page of the largest objects that etcd stores by default.
 constexpr std::size_t page_bytes_max = std::size_t{256} << 20;
+
+// The fields of Services and EndpointSlices that are read.
+constexpr std::string_view object_example = R"({"kind": "", "addressType": "",
+  "metadata": {"name": "", "namespace": "", "resourceVersion": "", "annotations": {"*": ""},
+               "labels": {"*": ""}},
+  "spec": {"ports": [{"name": ""}]}, "ports": [{"name": "", "port": 0}],
+  "endpoints": [{"addresses": [""], "conditions": {"ready": true, "serving": true},
+                 "targetRef": {"name": ""}, "nodeName": "", "zone": ""}]})";
 
 failure status_failure(const std::string& code, const boost::json::object& status) {
   failure why{errc::failed, fmt::format("status {}: {}", code, text_at(status, "message"))};
@@ -115,8 +124,10 @@ result<void> object_feed::receive(int status, std::string_view chunk) {
 }
 
 result<void> object_feed::finish_request(int status) {
-  if (status != 200)
-    return status_failure(std::to_string(status), object_of(unread_));
+  if (status != 200) {
+    const auto body = parse_object(unread_);
+    return status_failure(std::to_string(status), body ? *body : boost::json::object());
+  }
   if (!is_listed())
     return read_page();
   // Renewing it without a backoff could become a busy loop.
@@ -126,7 +137,11 @@ result<void> object_feed::finish_request(int status) {
 }
 
 result<void> object_feed::read_page() {
-  const auto page = object_of(unread_);
+  const auto parsed = parse_object(
+      unread_, fmt::format(R"({{"metadata": {{"continue": ""}}, "items": [{}]}})", object_example));
+  if (!parsed)
+    return failure{errc::failed, "the response is not a list of them: " + parsed.error().detail};
+  const auto& page = *parsed;
   const auto metadata = object_at(page, "metadata");
   auto version = text_at(metadata, "resourceVersion");
   if (text_at(page, "kind") != kind_ + "List" || !page.contains("items") || version.empty())
@@ -142,9 +157,12 @@ result<void> object_feed::read_page() {
 }
 
 result<void> object_feed::read_event(std::string_view line) {
-  const auto event = object_of(line);
-  const auto type = text_at(event, "type");
-  const auto object = object_at(event, "object");
+  const auto event =
+      parse_object(line, fmt::format(R"({{"type": "", "object": {}}})", object_example));
+  if (!event)
+    return failure{errc::failed, "invalid event: " + event.error().detail};
+  const auto type = text_at(*event, "type");
+  const auto object = object_at(*event, "object");
   if (type == "ERROR")
     return status_failure(gateway::cli::number_at(object, "code"), object);
   auto version = text_at(object_at(object, "metadata"), "resourceVersion");

@@ -9,6 +9,7 @@
 #include "deploy/agent/migrate/findings.hpp"
 #include "deploy/agent/node/preflight.hpp"
 #include "gateway/cli/json_text.hpp"
+#include "gateway/cli/response_check.hpp"
 #include "gateway/grpc/envoy_versions.hpp"
 #include "messages/error_reason.hpp"
 #include "messages/go_compat/go_quote.hpp"
@@ -23,6 +24,12 @@ using gateway::cli::api_client;
 using gateway::cli::bool_at;
 using gateway::cli::object_at;
 using gateway::cli::text_at;
+
+// What is read of /v1/agent/self beyond its schema.
+constexpr std::string_view self_example = R"({"xDS": {"SupportedProxies": {"envoy": [""]}},
+  "DebugConfig": {"PrimaryDatacenter": "", "VersionMetadata": "", "ConnectEnabled": true,
+    "ConnectMeshGatewayWANFederationEnabled": true, "AutoEncryptAllowTLS": true,
+    "AutoEncryptTLS": true, "AutoConfig": {"Enabled": true, "Authorizer": {"Enabled": true}}}})";
 
 // Major and minor; zero where there is no number.
 std::pair<int, int> release_of(std::string_view version) {
@@ -53,11 +60,11 @@ void check_version(const std::string& version, const std::string& node, findings
 void check_token_replication(const api_client& client, const std::string& datacenter,
                              findings& found) {
   constexpr int acls_disabled = 401;
-  const auto response =
-      client.expect("GET", "/v1/acl/replication", {{"dc", datacenter}}, {}, {200, acls_disabled});
+  const auto response = client.expect<object>("GET", "/v1/acl/replication", {{"dc", datacenter}},
+                                              {}, {200, acls_disabled});
   if (response && response->status == acls_disabled)
     return;
-  const auto status = gateway::cli::object_of(response ? response->body : "");
+  const auto status = response ? response->value : object();
   if (!status.contains("Enabled"))
     return found.add({severity::unchecked, "token-replication",
                       "Token replication was not checked: " +
@@ -88,16 +95,12 @@ void check_token_replication(const api_client& client, const std::string& datace
 }
 
 void check_datacenters(const api_client& client, const object& settings, findings& found) {
-  const auto listed = client.expect("GET", "/v1/catalog/datacenters");
+  const auto listed = client.expect<gateway::cli::string_list>("GET", "/v1/catalog/datacenters");
   if (!listed)
     return found.add({severity::unchecked, "datacenters", listed.error().detail,
                       "Run the check again when the agent reaches a server."});
   const auto primary = text_at(settings, "PrimaryDatacenter");
-  std::vector<std::string> order;
-  for (const auto& each : gateway::cli::elements(listed->body)) {
-    if (each.is_string())
-      order.emplace_back(each.get_string());
-  }
+  auto order = listed->value;
   std::ranges::stable_partition(order, [&](const auto& name) { return name == primary; });
   if (order.size() <= 1)
     return;
@@ -173,14 +176,18 @@ void check_member(const object& member, bool servers_have_acls, findings& found)
 }  // namespace
 
 messages::result<std::string> check_agent(const api_client& client, findings& found) {
-  const auto response = client.expect("GET", "/v1/agent/self", {}, {}, {200, 403});
+  const auto response =
+      client.expect<boost::json::object>("GET", "/v1/agent/self", {}, {}, {200, 403});
   if (!response)
     return response.error();
   if (response->reason == messages::error_reason::token_not_found)
     return messages::failure{
         messages::errc::bad_request,
         "Consul does not know the token; give the SecretID of a management token"};
-  const auto self = gateway::cli::object_of(response->body);
+  if (const auto typed = gateway::cli::parse_object(response->body, self_example);
+      !typed && response->status == 200)
+    return gateway::cli::unreadable_response("GET", "/v1/agent/self", typed.error().detail);
+  const auto& self = response->value;
   if (text_at(object_at(self, "Config"), "Revision").starts_with("troupe"))
     return messages::failure{messages::errc::bad_request,
                              "-http-addr is a troupe agent; it must name a Consul agent"};
@@ -198,17 +205,16 @@ messages::result<std::string> check_agent(const api_client& client, findings& fo
 }
 
 void check_members(const api_client& client, std::set<std::string> expected, findings& found) {
-  const auto response = client.expect("GET", "/v1/agent/members", {{"segment", "_all"}});
-  const auto members = gateway::cli::elements(response ? response->body : "");
+  const auto response =
+      client.expect<gateway::cli::object_list>("GET", "/v1/agent/members", {{"segment", "_all"}});
+  const auto members = response ? response->value : gateway::cli::object_list();
   const bool servers_have_acls = std::ranges::any_of(members, [](const auto& each) {
-    const auto tags = each.is_object() ? object_at(each.get_object(), "Tags") : object();
+    const auto tags = object_at(each, "Tags");
     return text_at(tags, "role") == "consul" && text_at(tags, "acls") == "1";
   });
-  for (const auto& each : members) {
-    if (const auto* member = each.if_object()) {
-      check_member(*member, servers_have_acls, found);
-      expected.erase(text_at(*member, "Name"));
-    }
+  for (const auto& member : members) {
+    check_member(member, servers_have_acls, found);
+    expected.erase(text_at(member, "Name"));
   }
   // ACLs hide members without an error.
   const finding hidden{severity::unchecked, "members",

@@ -6,6 +6,7 @@
 #include "deploy/agent/migrate/findings.hpp"
 #include "deploy/agent/migrate/saved_state.hpp"
 #include "gateway/cli/json_text.hpp"
+#include "gateway/cli/response_check.hpp"
 #include "messages/config_entry/definition.hpp"
 #include "messages/extensions/extension.hpp"
 #include "messages/json/json_codec.hpp"
@@ -19,7 +20,6 @@ namespace troupe::agent::migrate {
 namespace {
 
 namespace json = boost::json;
-using gateway::cli::object_at;
 using gateway::cli::text_at;
 using storage::consul::loss_kind;
 
@@ -106,6 +106,17 @@ void check_mesh_fields(const json::value& value, const std::string& subject, fin
   }
 }
 
+void check_mesh_message(const google::protobuf::Message& message, const std::string& subject,
+                        findings& found) {
+  const auto parsed = gateway::cli::parse_json(messages::to_json(message));
+  if (parsed)
+    return check_mesh_fields(*parsed, subject, found);
+  found.add(
+      {severity::unchecked, "snapshot",
+       "Peers and extensions were not checked: " + parsed.error().detail, "Check them by hand."},
+      subject);
+}
+
 void check_service(const messages::NodeService& service, findings& found) {
   const auto subject = service.node() + "/" + service.id();
   if (service.kind() == "mesh-gateway" && service.meta().contains("consul-wan-federation"))
@@ -114,7 +125,7 @@ void check_service(const messages::NodeService& service, findings& found) {
                "Let the servers of all datacenters reach each other's RPC and WAN gossip ports."},
               subject);
   if (!service.kind().empty())
-    check_mesh_fields(gateway::cli::object_of(messages::to_json(service.proxy())), subject, found);
+    check_mesh_message(service.proxy(), subject, found);
 }
 
 void check_health_check(const messages::HealthCheck& check, findings& found) {
@@ -150,8 +161,8 @@ void check_record(const saved_state& state, std::set<std::string>& agents, findi
   if (const auto entry = row_of<storage::config_entry_table>(state)) {
     namespace entries = messages::config_entries;
     entries::with_definition(*entry, [&](const auto& definition) {
-      check_mesh_fields(gateway::cli::object_of(messages::to_json(definition)),
-                        entries::kind_of(*entry) + "/" + entries::name_of(*entry), found);
+      check_mesh_message(definition, entries::kind_of(*entry) + "/" + entries::name_of(*entry),
+                         found);
     });
   }
   if (const auto method = row_of<storage::acl_auth_method_table>(state);

@@ -4,8 +4,9 @@
 #include <vector>
 
 #include <fmt/format.h>
-#include <google/protobuf/struct.pb.h>
 
+#include "gateway/cli/json_text.hpp"
+#include "gateway/cli/response_check.hpp"
 #include "messages/error_reason.hpp"
 #include "messages/json/json_codec.hpp"
 #include "messages/json/json_text.hpp"
@@ -21,11 +22,19 @@ std::string json_quoted(std::string_view text) {
   return out;
 }
 
-const google::protobuf::Value& member_of(const google::protobuf::Value& object,
-                                         const std::string& key) {
-  const auto& fields = object.struct_value().fields();
-  const auto found = fields.find(key);
-  return found == fields.end() ? google::protobuf::Value::default_instance() : found->second;
+using gateway::cli::object_at;
+using gateway::cli::text_at;
+
+messages::result<boost::json::object> local_services(agent_requests& agent) {
+  const std::string path = "/v1/agent/services";
+  const auto body = agent.send("GET", path);
+  if (!body)
+    return body.error();
+  auto services = gateway::cli::parse_object(*body, R"({"*": {"Kind": "", "Service": "",
+    "Proxy": {"DestinationServiceID": "", "DestinationServiceName": ""}}})");
+  if (!services)
+    return gateway::cli::unreadable_response("GET", path, services.error().detail);
+  return services;
 }
 
 std::string ttl_check_id(const std::string& proxy_id) {
@@ -34,8 +43,8 @@ std::string ttl_check_id(const std::string& proxy_id) {
 
 }  // namespace
 
-agent_requests::agent_requests(gateway::cli::api_client client, const actors::bell& stop)
-    : client_(std::move(client)), stop_(stop), attention_{.descriptors = {stop.descriptor()}} {
+agent_requests::agent_requests(const gateway::cli::api_client& client, const actors::bell& stop)
+    : client_(client.quiet()), stop_(stop), attention_{.descriptors = {stop.descriptor()}} {
   client_.mind(&attention_);
 }
 
@@ -52,6 +61,10 @@ messages::result<std::string> agent_requests::send(
     return messages::failure{was_tried ? errc::unavailable : errc::io, why.detail, why.reason};
   }
   const int status = answer->status;
+  // Not by expect(), so that a proxy does not keep the API's description in memory.
+  if (status == 200 && method == "PUT" && !answer->body.empty() &&
+      !answer->body.starts_with("true"))
+    return gateway::cli::unreadable_response(method, path, "expected true or an empty body");
   if (status == 200)
     return std::move(answer->body);
   const bool may_pass = status == 408 || status == 429 || (status >= 500 && status != 501);
@@ -68,24 +81,22 @@ void agent_requests::pause(std::chrono::milliseconds time) {
 }
 
 messages::result<std::string> agent_requests::find_sidecar(const std::string& service_id) {
-  const auto body = send("GET", "/v1/agent/services");
-  google::protobuf::Struct services;
-  const auto read = body ? messages::from_json(*body, services) : body.error();
+  const auto read = local_services(*this);
   if (!read)
     return messages::with_detail(
         read.error(), fmt::format("Failed looking up sidecar proxy info for {}: {}", service_id,
                                   read.error().detail));
   std::vector<std::string> ids;
   std::vector<std::string> instances;  // of a service with this name
-  for (const auto& [id, service] : services.fields()) {
-    const auto& destination = member_of(member_of(service, "Proxy"), "DestinationServiceID");
-    if (member_of(service, "Kind").string_value() == "connect-proxy" &&
-        messages::folded(destination.string_value()) == messages::folded(service_id))
-      ids.push_back(id);
-    const auto& name = member_of(member_of(service, "Proxy"), "DestinationServiceName");
-    if (!destination.string_value().empty() &&
-        messages::folded(name.string_value()) == messages::folded(service_id))
-      instances.push_back(destination.string_value());
+  for (const auto& each : *read) {
+    const auto service = object_at(*read, each.key());
+    const auto destination = text_at(object_at(service, "Proxy"), "DestinationServiceID");
+    if (text_at(service, "Kind") == "connect-proxy" &&
+        messages::folded(destination) == messages::folded(service_id))
+      ids.emplace_back(each.key());
+    const auto name = text_at(object_at(service, "Proxy"), "DestinationServiceName");
+    if (!destination.empty() && messages::folded(name) == messages::folded(service_id))
+      instances.push_back(destination);
   }
   if (ids.size() == 1)
     return ids.front();
@@ -107,17 +118,16 @@ messages::result<std::string> agent_requests::find_sidecar(const std::string& se
 }
 
 messages::result<std::string> agent_requests::find_gateway(const std::string& name) {
-  const auto body = send("GET", "/v1/agent/services");
-  google::protobuf::Struct services;
-  const auto read = body ? messages::from_json(*body, services) : body.error();
+  const auto read = local_services(*this);
   if (!read)
     return messages::with_detail(read.error(),
                                  "Failed looking up the mesh gateway: " + read.error().detail);
   std::vector<std::string> ids;
-  for (const auto& [id, service] : services.fields()) {
-    if (member_of(service, "Kind").string_value() == "mesh-gateway" &&
-        (name.empty() || member_of(service, "Service").string_value() == name))
-      ids.push_back(id);
+  for (const auto& each : *read) {
+    const auto service = object_at(*read, each.key());
+    if (text_at(service, "Kind") == "mesh-gateway" &&
+        (name.empty() || text_at(service, "Service") == name))
+      ids.emplace_back(each.key());
   }
   if (ids.size() == 1)
     return ids.front();

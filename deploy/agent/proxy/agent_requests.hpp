@@ -15,7 +15,7 @@ namespace troupe::agent {
 class agent_requests {
  public:
   // Once `stop` is rung, requests and pauses end at once.
-  agent_requests(gateway::cli::api_client client, const actors::bell& stop);
+  agent_requests(const gateway::cli::api_client& client, const actors::bell& stop);
   agent_requests(const agent_requests&) = delete;
   agent_requests& operator=(const agent_requests&) = delete;
 

@@ -1,5 +1,6 @@
 // acl tokenless-agents and acl node: which agents the servers trust.
 #include <string>
+#include <type_traits>
 #include <vector>
 
 #include <fmt/format.h>
@@ -35,10 +36,12 @@ int set_tokenless(command_context& ctx) {
     return *done;
   if (!ctx.flags.rest().empty())
     return ctx.usage_error("Error: the setting is for the whole datacenter and takes no arguments");
-  const auto body = json::serialize(json::object{{"Allowed", allowed}});
+  const json::object setting{{"Allowed", allowed}};
+  const auto body = json::serialize(setting);
   if (const auto response = ctx.client.expect("PUT", tokenless_path, {}, body); !response)
     return failed_request(ctx, "Error changing the setting", response.error());
-  return request.show(body, show_tokenless);
+  ctx.out(request.format == "json" ? body + "\n" : show_tokenless(setting));
+  return 0;
 }
 
 template <bool revoked>
@@ -50,7 +53,7 @@ int set_revoked(command_context& ctx) {
   if (words.size() != 1 || words.front().empty())
     return ctx.usage_error("Error: exactly one node name is required");
   const auto& node = words.front();
-  const auto response = ctx.client.expect(
+  const auto response = ctx.client.expect<std::conditional_t<revoked, json_object, confirmation>>(
       revoked ? "PUT" : "DELETE", fmt::format("{}/{}", revoked_nodes_path, escape(node, false)));
   if (!response)
     return failed_request(ctx, revoked ? "Error revoking node" : "Error reinstating node",
@@ -58,8 +61,10 @@ int set_revoked(command_context& ctx) {
   ctx.out(request.format == "json"
               ? response->body + "\n"
               : fmt::format("Node \"{}\" {}\n", node, revoked ? "revoked" : "reinstated"));
-  if (revoked && !bool_at(object_of(response->body), "WasInCatalog"))
-    ctx.err(fmt::format("Warning: node \"{}\" was not in the catalog; check the name\n", node));
+  if constexpr (revoked) {
+    if (!bool_at(response->value, "WasInCatalog"))
+      ctx.err(fmt::format("Warning: node \"{}\" was not in the catalog; check the name\n", node));
+  }
   return 0;
 }
 
@@ -67,14 +72,12 @@ int list_revoked(command_context& ctx) {
   acl_request request(ctx);
   if (const auto done = request.parse())
     return *done;
-  const auto response = ctx.client.expect("GET", revoked_nodes_path);
+  const auto response = ctx.client.expect<object_list>("GET", revoked_nodes_path);
   if (!response)
     return failed_request(ctx, "Failed to retrieve the list", response.error());
   std::vector<texts> rows{texts{"Node", "Revoked"}};
-  for (const auto& each : elements(response->body)) {
-    if (const auto* row = each.if_object())
-      rows.push_back({text_at(*row, "Node"), text_at(*row, "RevokeTime")});
-  }
+  for (const auto& row : response->value)
+    rows.push_back({text_at(row, "Node"), text_at(row, "RevokeTime")});
   ctx.out(request.format == "json" ? response->body + "\n" : table(rows));
   return 0;
 }

@@ -27,13 +27,13 @@ std::string built_in_id(const acl_kind& kind, const std::string& name) {
 
 messages::result<std::string> id_with_prefix(const api_client& client, const acl_kind& kind,
                                              const std::string& prefix) {
-  const auto list = client.expect("GET", kind.list_path);
+  const auto list = client.expect<object_list>("GET", kind.list_path);
   if (!list)
     return list.error();
   const auto wanted = messages::folded(prefix);
   texts matches;
-  for (const auto& each : elements(list->body)) {
-    auto id = each.is_object() ? text_at(each.as_object(), kind.id_field) : "";
+  for (const auto& each : list->value) {
+    auto id = text_at(each, kind.id_field);
     if (messages::folded(id).starts_with(wanted))
       matches.push_back(std::move(id));
   }
@@ -68,38 +68,38 @@ messages::result<std::string> acl_request::id_of(const acl_kind& kind, const std
   if (name.empty())
     return messages::failure{messages::errc::bad_request,
                              fmt::format("the {} ID is empty", kind.name)};
-  const auto found =
-      ctx_.client.expect("GET", fmt::format("/v1/acl/{}/name/{}", kind.name, escape(name, true)));
+  const auto found = ctx_.client.expect<json_object>(
+      "GET", fmt::format("/v1/acl/{}/name/{}", kind.name, escape(name, true)));
   if (!found)
     return found.error();
-  return text_at(object_of(found->body), "ID");
+  return text_at(found->value, "ID");
 }
 
 messages::result<json::object> acl_request::present(const std::string& path) const {
-  const auto found = ctx_.client.expect("GET", path);
+  const auto found = ctx_.client.expect<json_object>("GET", path);
   if (!found)
     return found.error();
-  auto row = object_of(found->body);
+  auto row = found->value;
   for (const auto* kept_by_servers : {"Hash", "CreateIndex", "ModifyIndex"})
     row.erase(kept_by_servers);
   return row;
 }
 
-int acl_request::show(const std::string& body, show_row how) const {
-  auto rows = elements(body);
-  if (!body.starts_with('['))
-    rows.emplace_back(object_of(body));
+int acl_request::show(const typed_response<json::value>& response, show_row how) const {
+  object_list rows;
+  if (response.value.is_object())
+    rows.push_back(response.value.get_object());
+  else if (const auto decoded = decode_body(response.value, rows); !decoded)
+    return failed_request(ctx_, "Error reading the response", decoded.error());
   std::string out;
   std::string warnings;
   for (const auto& each : rows) {
-    if (!each.is_object())
-      continue;
-    out += (out.empty() ? "" : "\n") + how(each.as_object());
+    out += (out.empty() ? "" : "\n") + how(each);
     if (with_meta)
-      out += show_acl_meta(each.as_object());
-    warnings += show_rule_warnings(each.as_object());
+      out += show_acl_meta(each);
+    warnings += show_rule_warnings(each);
   }
-  ctx_.out(format == "json" ? body + "\n" : out);
+  ctx_.out(format == "json" ? response.body + "\n" : out);
   if (!warnings.empty())
     ctx_.err(warnings);
   return 0;

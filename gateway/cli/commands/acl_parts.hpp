@@ -49,11 +49,11 @@ class acl_request {
   std::optional<int> parse();
   int send(const std::string& method, const std::string& path, const std::string& body,
            const std::string& doing, show_row how) const {
-    const auto answer = ctx_.client.expect(method, path, {}, body);
-    return answer ? show(answer->body, how) : failed_request(ctx_, doing, answer.error());
+    const auto answer = ctx_.client.expect<boost::json::value>(method, path, {}, body);
+    return answer ? show(*answer, how) : failed_request(ctx_, doing, answer.error());
   }
   // Whatever is answered: as text for people, or as it came.
-  int show(const std::string& body, show_row how) const;
+  int show(const typed_response<boost::json::value>& response, show_row how) const;
   // A row as it is, without what servers write into it.
   messages::result<boost::json::object> present(const std::string& path) const;
   // The full ID for `id`, which may be a unique prefix or a built-in name. If `id` is empty, the

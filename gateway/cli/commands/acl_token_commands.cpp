@@ -180,11 +180,11 @@ int read_token(command_context& ctx) {
   api_client::parameters query;
   if (expanded)
     query.emplace_back("expanded", "true");
-  const auto response =
-      ctx.client.expect("GET", "/v1/acl/token/" + escape(*id, false), std::move(query));
+  const auto response = ctx.client.expect<json::value>("GET", "/v1/acl/token/" + escape(*id, false),
+                                                       std::move(query));
   if (!response)
     return failed_request(ctx, "Error reading token", response.error());
-  return request.show(response->body, expanded ? show_expanded_token : show_token);
+  return request.show(*response, expanded ? show_expanded_token : show_token);
 }
 
 int clone_token(command_context& ctx) {

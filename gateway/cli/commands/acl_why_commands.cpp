@@ -28,16 +28,15 @@ int why(command_context& ctx) {
                                {"access", words[0].substr(split + 1)}};
   if (words.size() == 2)
     query.emplace_back("name", words[1]);
-  const auto answer = ctx.client.expect("GET", "/v1/acl/why", std::move(query));
+  const auto answer = ctx.client.expect<json_object>("GET", "/v1/acl/why", std::move(query));
   if (!answer)
     return failed_request(ctx, "Error checking the token's permissions", answer.error());
   if (request.format == "json") {
     ctx.out(answer->body + "\n");
     return 0;
   }
-  const auto said = object_of(answer->body);
-  const auto* allowed = said.if_contains("Allowed");
-  const bool may = allowed != nullptr && allowed->is_bool() && allowed->as_bool();
+  const auto& said = answer->value;
+  const bool may = bool_at(said, "Allowed");
   const auto rule = text_at(said, "Rule");
   std::string out = may ? "Allowed\n" : "Denied\n";
   out += rule.empty()
@@ -63,22 +62,21 @@ int refused(command_context& ctx) {
   acl_request request(ctx);
   if (const auto done = request.parse())
     return *done;
-  json::array all;
+  object_list all;
   for (const auto* path : {"/v1/acl/refusals", "/v1/agent/acl-refusals"}) {
-    const auto answer = ctx.client.expect("GET", path);
+    const auto answer = ctx.client.expect<object_list>("GET", path);
     if (!answer)
       return failed_request(ctx, "Failed to retrieve the list", answer.error());
-    for (auto& each : elements(answer->body))
-      all.push_back(std::move(each));
+    all.insert(all.end(), answer->value.begin(), answer->value.end());
   }
   if (request.format == "json") {
-    ctx.out(json::serialize(all) + "\n");
+    ctx.out(json::serialize(json::array(all.begin(), all.end())) + "\n");
     return 0;
   }
   std::string out =
       fmt::format("{:<36}  {:<20}  {:<6}  {}\n", "Token", "Permission", "Times", "On");
   for (const auto& each : all)
-    out += show_refusal(each.as_object());
+    out += show_refusal(each);
   ctx.out(out);
   return 0;
 }

@@ -95,12 +95,11 @@ int members(command_context& ctx) {
     query.emplace_back("wan", "1");
   if (!filter.empty())
     query.emplace_back("filter", filter);
-  const auto answer = ctx.client.expect("GET", "/v1/agent/members", query);
+  const auto answer = ctx.client.expect<object_list>("GET", "/v1/agent/members", query);
   if (!answer)
     return failed_request(ctx, "Error retrieving members", answer.error());
   members_by_name found;
-  for (const auto& each : elements(answer->body)) {
-    const auto& member = each.as_object();
+  for (const auto& member : answer->value) {
     if (re2::RE2::FullMatch(status_word(number_at(member, "Status")), status_pattern))
       found[text_at(member, "Name")] = member;
   }
@@ -115,10 +114,10 @@ int info(command_context& ctx) {
   ctx.add_format_flag();
   if (const auto done = ctx.parse())
     return *done;
-  const auto answer = ctx.client.expect("GET", "/v1/agent/self");
+  const auto answer = ctx.client.expect<json_object>("GET", "/v1/agent/self");
   if (!answer)
     return failed_request(ctx, "Error querying agent", answer.error());
-  const auto stats = object_at(object_of(answer->body), "Stats");
+  const auto stats = object_at(answer->value, "Stats");
   if (ctx.is_json()) {
     show_json(stats, ctx);
     return 0;

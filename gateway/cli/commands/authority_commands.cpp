@@ -3,6 +3,7 @@
 
 #include "gateway/cli/command_context.hpp"
 #include "gateway/cli/json_text.hpp"
+#include "gateway/cli/response_check.hpp"
 #include "messages/hcl/parse_options.hpp"
 
 namespace troupe::gateway::cli {
@@ -40,12 +41,12 @@ int set_authority(command_context& ctx) {
   const auto document = messages::hcl::json_document(*text, 2);
   if (!document)
     return failed_request(ctx, "Error parsing config file: " + file, document.error());
-  auto wanted = object_of(*document);
-  if (wanted.empty())
+  auto wanted = parse_object(*document);
+  if (!wanted || wanted->empty())
     return ctx.fail("Error parsing config file: " + file + " holds no JSON object");
   if (force)
-    wanted["ForceWithoutCrossSigning"] = true;
-  const auto answer = ctx.client.expect("PUT", authority_path, {}, boost::json::serialize(wanted));
+    (*wanted)["ForceWithoutCrossSigning"] = true;
+  const auto answer = ctx.client.expect("PUT", authority_path, {}, boost::json::serialize(*wanted));
   if (!answer)
     return failed_request(ctx, "Error setting CA configuration", answer.error());
   ctx.out("Configuration updated!\n");

@@ -19,23 +19,19 @@ namespace {
 constexpr std::size_t tags_gap = 6;
 constexpr std::size_t short_id_length = 8;
 
-std::string text_of(const boost::json::value& value) {
-  return {value.as_string().data(), value.as_string().size()};
-}
-
 int datacenters(command_context& ctx) {
   ctx.add_format_flag();
   if (const auto done = ctx.parse())
     return *done;
-  const auto answer = ctx.client.expect("GET", "/v1/catalog/datacenters");
+  const auto answer = ctx.client.expect<string_list>("GET", "/v1/catalog/datacenters");
   if (!answer)
     return failed_request(ctx, "Error listing datacenters", answer.error());
   if (ctx.is_json()) {
     show_json(answer->body, ctx);
     return 0;
   }
-  for (const auto& name : elements(answer->body))
-    ctx.out(text_of(name) + "\n");
+  for (const auto& name : answer->value)
+    ctx.out(name + "\n");
   return 0;
 }
 
@@ -63,11 +59,10 @@ std::string node_identity(const boost::json::object& row) {
 }
 
 // A service's answer names a node once an instance: each once, as the list of nodes has them.
-std::string nodes_of_instances(std::string_view body) {
+std::string nodes_of_instances(const object_list& instances) {
   boost::json::array nodes;
   std::set<std::string> seen;
-  for (const auto& each : elements(body)) {
-    const auto& instance = each.as_object();
+  for (const auto& instance : instances) {
     const auto name = text_at(instance, "Node");
     if (!seen.insert(node_identity(instance)).second)
       continue;
@@ -108,20 +103,20 @@ int nodes(command_context& ctx) {
   lookup.add_to(query);
   const std::string path =
       service.empty() ? "/v1/catalog/nodes" : "/v1/catalog/service/" + escape(service, false);
-  const auto answer = ctx.client.expect("GET", path, query);
+  const auto answer = ctx.client.expect<object_list>("GET", path, query);
   if (!answer)
     return failed_request(ctx, "Error listing nodes", answer.error());
   if (ctx.is_json()) {
-    show_json(service.empty() ? answer->body : nodes_of_instances(answer->body), ctx);
+    show_json(service.empty() ? answer->body : nodes_of_instances(answer->value), ctx);
     return report_gaps(*answer, ctx);
   }
   std::vector<std::vector<std::string>> rows{{"Node", "ID", "Address", "DC"}};
   if (detailed)
     rows.front().insert(rows.front().end(), {"TaggedAddresses", "Meta"});
   std::set<std::string> seen;  // a service's answer names a node once an instance
-  for (const auto& each : elements(answer->body)) {
-    auto row = node_row(each.as_object(), detailed);
-    if (seen.insert(node_identity(each.as_object())).second)
+  for (const auto& each : answer->value) {
+    auto row = node_row(each, detailed);
+    if (seen.insert(node_identity(each)).second)
       rows.push_back(std::move(row));
   }
   if (rows.size() == 1) {
@@ -134,29 +129,22 @@ int nodes(command_context& ctx) {
 
 using tags_by_service = std::map<std::string, std::set<std::string>>;
 
-tags_by_service services_of_all(std::string_view body) {
+tags_by_service services_of_all(const json_object& all) {
   tags_by_service found;
-  for (const auto& pair : object_of(body)) {
-    auto& tags = found[std::string(pair.key())];
-    if (pair.value().is_array()) {
-      for (const auto& tag : pair.value().as_array())
-        tags.insert(text_of(tag));
-    }
+  for (const auto& pair : all) {
+    const auto tags = strings_in(all, pair.key());
+    found[std::string(pair.key())].insert(tags.begin(), tags.end());
   }
   return found;
 }
 
-tags_by_service services_of_node(std::string_view body) {
+tags_by_service services_of_node(const json_object& node) {
   tags_by_service found;
-  for (const auto& pair : object_at(object_of(body), "Services")) {
-    if (!pair.value().is_object())
-      continue;
-    const auto& service = pair.value().as_object();
-    auto& tags = found[text_at(service, "Service")];
-    if (const auto* list = service.if_contains("Tags"); list != nullptr && list->is_array()) {
-      for (const auto& tag : list->as_array())
-        tags.insert(text_of(tag));
-    }
+  const auto all = object_at(node, "Services");
+  for (const auto& pair : all) {
+    const auto service = object_at(all, pair.key());
+    const auto tags = strings_in(service, "Tags");
+    found[text_at(service, "Service")].insert(tags.begin(), tags.end());
   }
   return found;
 }
@@ -187,10 +175,11 @@ int services(command_context& ctx) {
   lookup.add_to(query);
   const std::string path =
       node.empty() ? "/v1/catalog/services" : "/v1/catalog/node/" + escape(node, false);
-  const auto answer = ctx.client.expect("GET", path, query);
+  const auto answer = ctx.client.expect<json_object>("GET", path, query);
   if (!answer)
     return failed_request(ctx, "Error listing services", answer.error());
-  const auto found = node.empty() ? services_of_all(answer->body) : services_of_node(answer->body);
+  const auto found =
+      node.empty() ? services_of_all(answer->value) : services_of_node(answer->value);
   if (ctx.is_json()) {
     show_json(object_of_services(found), ctx);
     return report_gaps(*answer, ctx);

@@ -110,15 +110,13 @@ int list_entries(command_context& ctx) {
   api_client::parameters query;
   if (!filter.empty())
     query.emplace_back("filter", filter);
-  const auto answer = ctx.client.expect("GET", "/v1/config/" + escape(kind, false), query);
+  const auto answer =
+      ctx.client.expect<object_list>("GET", "/v1/config/" + escape(kind, false), query);
   if (!answer)
     return failed_request(ctx, fmt::format("Error listing config entries for kind \"{}\"", kind),
                           answer.error());
-  for (const auto& each : elements(answer->body)) {
-    if (each.is_object())
-      ctx.out(text_at(each.get_object(), each.get_object().contains("Name") ? "Name" : "Kind") +
-              "\n");
-  }
+  for (const auto& each : answer->value)
+    ctx.out(text_at(each, each.contains("Name") ? "Name" : "Kind") + "\n");
   return 0;
 }
 
@@ -141,10 +139,10 @@ int write_entry(command_context& ctx) {
   if (entry->has_service_intentions())
     warn_of_cut_traffic(ctx.client, entry->service_intentions(), ctx);
   warn_of_closed_sidecars(ctx.client, *entry, ctx);
-  const auto answer = ctx.client.expect("PUT", "/v1/config", only.query(), body);
+  const auto answer = ctx.client.expect<bool>("PUT", "/v1/config", only.query(), body);
   if (!answer)
     return failed_request(ctx, "Error writing config entry " + name, answer.error());
-  if (!answer->body.starts_with("true"))
+  if (!answer->value)
     return ctx.fail("Config entry not updated: " + name);
   ctx.out("Config entry written: " + name + "\n");
   warn_of_unknown_peers(ctx.client, config_entries::peers_named_in(*entry), ctx);
@@ -204,10 +202,12 @@ int delete_entry(command_context& ctx) {
   else if (doomed.kind == "proxy-defaults")
     no_defaults.mutable_proxy_defaults();
   warn_of_closed_sidecars(ctx.client, std::move(no_defaults), ctx);
-  const auto answer = ctx.client.expect("DELETE", doomed.path(), only.query());
+  const auto answer = ctx.client.expect<boost::json::value>("DELETE", doomed.path(), only.query());
   if (!answer)
     return failed_request(ctx, "Error deleting config entry " + doomed.text(), answer.error());
-  if (only.cas && !answer->body.starts_with("true"))
+  // Without -cas, the response is an empty object.
+  if (answer->value != boost::json::value(true) &&
+      (only.cas || answer->value != boost::json::value(json_object())))
     return ctx.fail("Config entry not deleted: " + doomed.text());
   ctx.out("Config entry deleted: " + doomed.text() + "\n");
   return 0;
@@ -230,17 +230,15 @@ result<std::vector<copied_entry>> entries_to_copy(const api_client& client,
   std::vector<copied_entry> entries;
   for (const auto& stored : config_entries::stored_kinds()) {
     const std::string kind(stored.name);
-    const auto response = client.expect("GET", "/v1/config/" + kind, {{"dc", source}});
+    const auto response = client.expect<object_list>("GET", "/v1/config/" + kind, {{"dc", source}});
     if (!response)
       return messages::failure{response.error().code, kind + ": " + response.error().detail};
     if (response->is_filtered)
       return messages::failure{messages::errc::forbidden,
                                "ACLs hide some entries of kind " + kind + " from this token"};
-    for (const auto& each : elements(response->body)) {
-      if (const auto* entry = each.if_object())
-        entries.push_back({{kind, text_at(*entry, entry->contains("Name") ? "Name" : "Kind")},
-                           boost::json::serialize(each)});
-    }
+    for (const auto& each : response->value)
+      entries.push_back({{kind, text_at(each, each.contains("Name") ? "Name" : "Kind")},
+                         boost::json::serialize(each)});
   }
   std::ranges::stable_sort(entries, {}, [](const copied_entry& entry) {
     return std::ranges::find(copy_order, entry.name.kind);

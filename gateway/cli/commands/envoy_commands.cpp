@@ -191,11 +191,9 @@ class envoy_setup {
     boost::json::array asked;
     asked.push_back(boost::json::object{
         {"Resource", "service"}, {"Segment", input_.service}, {"Access", "write"}});
-    const auto answer =
-        client_.expect("POST", "/v1/internal/acl/authorize", {}, boost::json::serialize(asked));
-    const auto decisions = elements(answer ? answer->body : "");
-    if (decisions.empty() || !decisions[0].is_object() ||
-        bool_at(decisions[0].as_object(), "Allow"))
+    const auto answer = client_.expect<object_list>("POST", "/v1/internal/acl/authorize", {},
+                                                    boost::json::serialize(asked));
+    if (!answer || answer->value.empty() || bool_at(answer->value.front(), "Allow"))
       return {};
     return messages::failure{
         messages::errc::forbidden,

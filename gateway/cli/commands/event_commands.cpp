@@ -40,11 +40,11 @@ int event(command_context& ctx) {
       query.emplace_back(parameter, *value);
   }
   const std::string payload = ctx.flags.rest().empty() ? "" : ctx.flags.rest().front();
-  const auto answer =
-      ctx.client.expect("PUT", "/v1/event/fire/" + escape(name, false), query, payload);
+  const auto answer = ctx.client.expect<json_object>("PUT", "/v1/event/fire/" + escape(name, false),
+                                                     query, payload);
   if (!answer)
     return failed_request(ctx, "Error firing event", answer.error());
-  ctx.out(fmt::format("Event ID: {}\n", text_at(object_of(answer->body), "ID")));
+  ctx.out(fmt::format("Event ID: {}\n", text_at(answer->value, "ID")));
   return 0;
 }
 
@@ -57,12 +57,12 @@ bool same_name(const std::string& a, const std::string& b) {
 }
 
 // That of a node in a list of entries.
-coordinate coordinate_of(const std::vector<boost::json::value>& entries, const std::string& node) {
+coordinate coordinate_of(const object_list& entries, const std::string& node) {
   for (const auto& each : entries) {
-    if (!each.is_object() || !same_name(text_at(each.as_object(), "Node"), node))
+    if (!same_name(text_at(each, "Node"), node))
       continue;
     messages::Coordinate found;
-    const auto text = boost::json::serialize(object_at(each.as_object(), "Coord"));
+    const auto text = boost::json::serialize(object_at(each, "Coord"));
     if (messages::from_json(text, found, {.ignore_unknown = true}))
       return found;
   }
@@ -70,16 +70,12 @@ coordinate coordinate_of(const std::vector<boost::json::value>& entries, const s
 }
 
 // That of `node.datacenter` in the datacenters' maps.
-coordinate wan_coordinate_of(const std::vector<boost::json::value>& maps, const std::string& name) {
+coordinate wan_coordinate_of(const object_list& maps, const std::string& name) {
   const auto dot = name.find('.');
   for (const auto& each : maps) {
-    if (!each.is_object() || text_at(each.as_object(), "Datacenter") != name.substr(dot + 1))
+    if (text_at(each, "Datacenter") != name.substr(dot + 1))
       continue;
-    const auto* listed = each.as_object().if_contains("Coordinates");
-    if (listed == nullptr || !listed->is_array())
-      continue;
-    const auto& entries = listed->as_array();
-    if (auto found = coordinate_of({entries.begin(), entries.end()}, name.substr(0, dot)))
+    if (auto found = coordinate_of(objects_in(each, "Coordinates"), name.substr(0, dot)))
       return found;
   }
   return std::nullopt;
@@ -128,11 +124,11 @@ int rtt(command_context& ctx) {
     if (wan && std::count(each.begin(), each.end(), '.') != 1)
       return ctx.fail("Node names must be specified as <node name>.<datacenter> with -wan");
   }
-  const auto answer =
-      ctx.client.expect("GET", wan ? "/v1/coordinate/datacenters" : "/v1/coordinate/nodes");
+  const auto answer = ctx.client.expect<object_list>(
+      "GET", wan ? "/v1/coordinate/datacenters" : "/v1/coordinate/nodes");
   if (!answer)
     return failed_request(ctx, "Error getting coordinates", answer.error());
-  const auto listed = elements(answer->body);
+  const auto& listed = answer->value;
   std::vector<coordinate> at;
   for (const auto& each : nodes)
     at.push_back(wan ? wan_coordinate_of(listed, each) : coordinate_of(listed, each));

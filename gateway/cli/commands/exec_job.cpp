@@ -97,31 +97,33 @@ result<std::string> exec_job::create_session(const own_agent& asked) const {
   json::object body{{"Name", "Remote Exec"}, {"Behavior", "delete"}, {"TTL", job_ttl}};
   const auto& datacenter = client_->datacenter();
   if (!datacenter.empty() && datacenter != asked.datacenter) {
-    const auto servers = client_->expect("GET", "/v1/health/service/consul", {{"passing", "1"}});
+    const auto servers =
+        client_->expect<object_list>("GET", "/v1/health/service/consul", {{"passing", "1"}});
     if (!servers)
       return could_not("find Consul server in remote datacenter", servers.error());
-    const auto all = elements(servers->body);
-    if (all.empty() || !all.front().is_object())
+    const auto& all = servers->value;
+    if (all.empty())
       return failure{messages::errc::failed, "Failed to find Consul server in remote datacenter"};
-    const auto node = text_at(object_at(all.front().as_object(), "Node"), "Node");
+    const auto node = text_at(object_at(all.front(), "Node"), "Node");
     remark(fmt::format("Binding session to remote node {}@{}", node, datacenter));
     body["Name"] = fmt::format("Remote Exec via {}@{}", asked.node, asked.datacenter);
     body["Node"] = node;
     body["NodeChecks"] = json::array();
   }
-  const auto answer = client_->expect("PUT", "/v1/session/create", {}, json::serialize(body));
+  const auto answer =
+      client_->expect<json_object>("PUT", "/v1/session/create", {}, json::serialize(body));
   if (!answer)
     return answer.error();
-  return text_at(object_of(answer->body), "ID");
+  return text_at(answer->value, "ID");
 }
 
 result<void> exec_job::write_job(const messages::RemoteExecJob& job) const {
   const auto key = folder_ + std::string(keys::job_name);
   const auto answer =
-      client_->expect("PUT", key_path(key), {{"acquire", session_}}, messages::to_json(job));
+      client_->expect<bool>("PUT", key_path(key), {{"acquire", session_}}, messages::to_json(job));
   if (!answer)
     return answer.error();
-  if (!answer->body.starts_with("true"))
+  if (!answer->value)
     return failure{messages::errc::failed, "failed to acquire key " + key};
   return {};
 }
@@ -137,11 +139,11 @@ result<void> exec_job::fire() const {
     if (!value->empty())
       query.emplace_back(name, *value);
   }
-  const auto answer = client_->expect("PUT", "/v1/event/fire/" + std::string(keys::event_name),
-                                      query, messages::to_json(event));
+  const auto answer = client_->expect<json_object>(
+      "PUT", "/v1/event/fire/" + std::string(keys::event_name), query, messages::to_json(event));
   if (!answer)
     return answer.error();
-  remark("Fired remote execution event: " + text_at(object_of(answer->body), "ID"));
+  remark("Fired remote execution event: " + text_at(answer->value, "ID"));
   return {};
 }
 
@@ -200,13 +202,12 @@ result<std::vector<std::string>> exec_job::next_keys(nanoseconds time) {
     query.emplace_back("index", std::to_string(index_));
     query.emplace_back("wait", messages::to_go_duration(std::max<nanoseconds>(time, 1ms)));
   }
-  const auto listed = client_->expect("GET", key_path(folder_), query, {}, {200, 404});
+  const auto listed = client_->expect<string_list>("GET", key_path(folder_), query, {}, {200, 404});
   if (!listed)
     return listed.error();
   index_ = listed->index;
   std::vector<std::string> come;
-  for (const auto& each : elements(listed->status == 200 ? listed->body : "[]")) {
-    const std::string key(each.is_string() ? std::string_view(each.get_string()) : "");
+  for (const auto& key : listed->value) {
     if (key.starts_with(folder_) && key != folder_ + std::string(keys::job_name) &&
         seen_.insert(key).second)
       come.push_back(key);
@@ -231,9 +232,11 @@ void exec_job::show(const std::string& key) {
       show_lines("==>", node, "acknowledged");
     return;
   }
-  const auto value = client_->expect("GET", key_path(key), {{"raw", ""}});
-  if (!value)
+  const auto value = client_->expect<raw_body>("GET", key_path(key), {{"raw", ""}});
+  if (!value) {
+    ++failed_;
     return with_->err(fmt::format("Failed to read key '{}': {}\n", key, value.error().detail));
+  }
   if (what->what == keys::told_key::kind::ended)
     show_exit(node, value->body);
   else if (!value->body.empty())

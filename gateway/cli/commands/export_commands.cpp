@@ -82,24 +82,24 @@ void add_consumer(messages::ExportedService& service, const ServiceConsumer& con
 bool store_exports(const api_client& client, const ExportedServices& exports,
                    const std::string& doing, const terminal& with) {
   const auto answer =
-      client.expect("PUT", "/v1/config", {{"cas", std::to_string(exports.modify_index())}},
-                    messages::to_json(exports));
+      client.expect<bool>("PUT", "/v1/config", {{"cas", std::to_string(exports.modify_index())}},
+                          messages::to_json(exports));
   if (!answer)
     failed_request(with, doing, answer.error());
-  else if (!answer->body.starts_with("true"))
+  else if (!answer->value)
     with.err("Error: the exported-services config entry was modified concurrently; try again\n");
-  return answer && answer->body.starts_with("true");
+  return answer && answer->value;
 }
 
 void warn_of_unknown_service(const api_client& client, const std::string& name,
                              const terminal& with) {
   if (name == "*")
     return;
-  const auto listed = client.expect("GET", "/v1/catalog/services");
+  const auto listed = client.quiet().expect<json_object>("GET", "/v1/catalog/services");
   if (!listed)
     return;
   std::vector<std::string> known;
-  for (const auto& each : object_of(listed->body))
+  for (const auto& each : listed->value)
     known.emplace_back(each.key());
   if (std::ranges::find(known, name) != known.end())
     return;
@@ -108,10 +108,12 @@ void warn_of_unknown_service(const api_client& client, const std::string& name,
     return with.err("Warning: " + messages::spelling_mismatch(name, *other) + ".\n");
   // The list omits what the token cannot read, while the chain is refused. A service that
   // redirects or splits to others needs no instances.
-  const auto chain = client.request("GET", "/v1/discovery-chain/" + escape(name, false));
-  if (!chain || chain->status == 403)
+  const auto chain =
+      client.expect<json_object>("GET", "/v1/discovery-chain/" + escape(name, false));
+  if (!chain && (chain.error().http_status == 0 || chain.error().http_status == 403))
     return;
-  const auto targets = object_at(object_at(object_of(chain->body), "Chain"), "Targets");
+  const auto targets =
+      object_at(object_at(chain ? chain->value : json_object(), "Chain"), "Targets");
   for (const auto& each : targets) {
     if (text_at(object_at(targets, each.key()), "Service") != name)
       return;
@@ -250,7 +252,7 @@ int list_exported(command_context& ctx) {
   api_client::parameters query;
   if (!filter.empty())
     query.emplace_back("filter", filter);
-  const auto answer = ctx.client.expect("GET", "/v1/exported-services", query);
+  const auto answer = ctx.client.expect<object_list>("GET", "/v1/exported-services", query);
   if (!answer)
     return failed_request(ctx, "Error reading exported services", answer.error());
   if (ctx.is_json()) {
@@ -258,18 +260,9 @@ int list_exported(command_context& ctx) {
     return 0;
   }
   std::vector<std::vector<std::string>> rows{{"Service", "Consumer Peers"}};
-  for (const auto& each : elements(answer->body)) {
-    if (!each.is_object())
-      continue;
-    std::string peers;
-    const auto consumers = object_at(each.get_object(), "Consumers");
-    if (const auto* list = consumers.if_contains("Peers"); list != nullptr && list->is_array()) {
-      for (const auto& peer : list->get_array()) {
-        if (peer.is_string())
-          peers.append(peers.empty() ? "" : ", ").append(peer.get_string());
-      }
-    }
-    rows.push_back({text_at(each.get_object(), "Service"), peers});
+  for (const auto& each : answer->value) {
+    const auto peers = strings_in(object_at(each, "Consumers"), "Peers");
+    rows.push_back({text_at(each, "Service"), fmt::format("{}", fmt::join(peers, ", "))});
   }
   ctx.out(rows.size() > 1 ? table(rows) : "No exported services found\n");
   return 0;
@@ -284,7 +277,7 @@ int list_imported(command_context& ctx) {
   api_client::parameters query;
   if (!filter.empty())
     query.emplace_back("filter", filter);
-  const auto answer = ctx.client.expect("GET", "/v1/imported-services", query);
+  const auto answer = ctx.client.expect<object_list>("GET", "/v1/imported-services", query);
   if (!answer)
     return failed_request(ctx, "Error reading imported services", answer.error());
   if (ctx.is_json()) {
@@ -292,11 +285,9 @@ int list_imported(command_context& ctx) {
     return 0;
   }
   std::vector<std::vector<std::string>> rows{{"Service", "Source Peer"}};
-  for (const auto& each : elements(answer->body)) {
+  for (const auto& each : answer->value) {
     // The peer chooses the names, so they may hold terminal control characters.
-    if (each.is_object())
-      rows.push_back({messages::in_one_line(text_at(each.get_object(), "Service")),
-                      text_at(each.get_object(), "SourcePeer")});
+    rows.push_back({messages::in_one_line(text_at(each, "Service")), text_at(each, "SourcePeer")});
   }
   ctx.out(rows.size() > 1 ? table(rows) : "No imported services found\n");
   return 0;

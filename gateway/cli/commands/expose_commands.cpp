@@ -66,24 +66,24 @@ messages::result<void> add_to_listener(const exposed_service& wanted, boost::jso
 
 int update_ingress_entry(const api_client& client, const exposed_service& wanted,
                          const terminal& with) {
-  const auto read = client.expect(
+  const auto read = client.expect<json_object>(
       "GET", "/v1/config/ingress-gateway/" + escape(wanted.gateway, false), {}, {}, {200, 404});
   if (!read)
     return failed_request(with, "Error fetching existing ingress gateway configuration",
                           read.error());
   auto entry = read->status == 200
-                   ? object_of(read->body)
+                   ? read->value
                    : boost::json::object{{"Kind", "ingress-gateway"}, {"Name", wanted.gateway}};
   if (const auto added = add_to_listener(wanted, entry, with); !added) {
     with.err(added.error().detail + "\n");
     return 1;
   }
   const auto written =
-      client.expect("PUT", "/v1/config", {{"cas", number_at(entry, "ModifyIndex")}},
-                    boost::json::serialize(entry));
+      client.expect<bool>("PUT", "/v1/config", {{"cas", number_at(entry, "ModifyIndex")}},
+                          boost::json::serialize(entry));
   if (!written)
     return failed_request(with, "Error writing ingress config entry", written.error());
-  if (!written->body.starts_with("true")) {
+  if (!written->value) {
     with.err("Ingress config entry was changed while attempting to update, please try again.\n");
     return 1;
   }
@@ -97,11 +97,11 @@ int allow_gateway(const api_client& client, const exposed_service& wanted, const
   const api_client::parameters pair{{"source", wanted.gateway}, {"destination", wanted.service}};
   const auto names =
       messages::go_quote(wanted.gateway) + " -> " + messages::go_quote(wanted.service);
-  const auto read = client.expect("GET", path, pair, {}, {200, 404});
+  const auto read = client.expect<json_object>("GET", path, pair, {}, {200, 404});
   if (!read)
     return failed_request(with, "Error looking up existing intention", read.error());
   // A plain allow would open what L7 permissions forbid.
-  if (read->status == 200 && text_at(object_of(read->body), "Action") != "deny") {
+  if (read->status == 200 && text_at(read->value, "Action") != "deny") {
     with.out("Intention already exists for " + names + "\n");
     return 0;
   }

@@ -9,6 +9,7 @@
 #include "actors/net/pem_files.hpp"
 #include "actors/runtime/name_lookup.hpp"
 #include "gateway/cli/commands/proxy_lookup.hpp"
+#include "gateway/cli/response_check.hpp"
 #include "gateway/xds/bootstrap/bootstrap_config.hpp"
 #include "messages/error_reason.hpp"
 #include "messages/network/host_port.hpp"
@@ -51,7 +52,7 @@ struct grpc_choice {
 messages::result<grpc_choice> ask_for_listener(const api_client& client, const std::string& host,
                                                bool has_ca, std::vector<std::string>& warnings) {
   constexpr std::uint16_t usual_port = 8502;
-  const auto answer = client.expect("GET", "/v1/agent/self", {}, {}, {200, 403});
+  const auto answer = client.expect<json_object>("GET", "/v1/agent/self", {}, {}, {200, 403});
   if (!answer)
     return with_detail(answer.error(),
                        "Error asking the agent for its gRPC port: " + answer.error().detail);
@@ -63,7 +64,11 @@ messages::result<grpc_choice> ask_for_listener(const api_client& client, const s
                     url));
     return grpc_choice{url};
   }
-  const auto self = object_of(answer->body);
+  constexpr std::string_view example = R"({"xDS": {"Ports": {"Plaintext": 0, "TLS": 0}},
+    "DebugConfig": {"GRPCAddrs": [""], "GRPCTLSAddrs": [""]}})";
+  if (const auto typed = parse_object(answer->body, example); !typed)
+    return unreadable_response("GET", "/v1/agent/self", typed.error().detail);
+  const auto& self = answer->value;
   const auto ports = object_at(object_at(self, "xDS"), "Ports");
   const auto config = object_at(self, "DebugConfig");
   const int plain = port_at(ports, "Plaintext");

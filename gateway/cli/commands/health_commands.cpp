@@ -58,7 +58,7 @@ int list_instances(command_context& ctx) {
     query.emplace_back("passing", "");
   for (const auto& tag : tags)
     query.emplace_back("tag", tag);
-  const auto response = ctx.client.expect(
+  const auto response = ctx.client.expect<object_list>(
       "GET",
       service.empty() ? "/v1/health/services" : "/v1/health/service/" + escape(service, false),
       query);
@@ -66,18 +66,14 @@ int list_instances(command_context& ctx) {
     return failed_request(ctx, "Error listing instances", response.error());
   std::vector<std::vector<std::string>> rows{
       {"Service", "ID", "Node", "Address", "Status", "DC", "Tags"}};
-  for (const auto& each : elements(response->body)) {
-    if (const auto* row = each.if_object())
-      rows.push_back(instance_columns(*row));
-  }
+  for (const auto& row : response->value)
+    rows.push_back(instance_columns(row));
   if (ctx.is_json())
     show_json(response->body, ctx);
   else if (rows.size() == 1)
     ctx.err("No instances match the given query - try expanding your search.\n");
   else
     ctx.out(table(rows));
-  if (response->is_filtered)
-    ctx.err("Some instances are hidden: each needs service:read and node:read.\n");
   return report_gaps(*response, ctx);
 }
 
@@ -87,10 +83,10 @@ int show_external_checks(command_context& ctx) {
     return *done;
   if (!ctx.flags.rest().empty())
     return ctx.usage_error("Error: this command takes no arguments");
-  const auto response = ctx.client.expect("GET", "/v1/operator/external-checks");
+  const auto response = ctx.client.expect<json_object>("GET", "/v1/operator/external-checks");
   if (!response)
     return failed_request(ctx, "Error reading the external checks", response.error());
-  const auto all = object_of(response->body);
+  const auto& all = response->value;
   std::vector<std::vector<std::string>> rows{{"Checker", "Assigned", "Running", "Networks"}};
   for (const auto& each : objects_in(all, "Checkers"))
     rows.push_back({text_at(each, "Node"), number_at(each, "Assigned"), number_at(each, "Running"),

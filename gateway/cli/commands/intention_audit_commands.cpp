@@ -46,18 +46,9 @@ struct audit_request {
   }
 };
 
-messages::result<observed_rows> decode_observed(const messages::result<http_answer>& answer) {
-  if (!answer)
-    return answer.error();
-  messages::ObservedPairs wrapper;
-  if (auto read = messages::from_json("{\"Pairs\":" + answer->body + "}", wrapper,
-                                      {.ignore_unknown = true});
-      !read)
-    return read.error();
-  return std::move(*wrapper.mutable_pairs());
-}
+using observed_list = std::vector<messages::ObservedPair>;
 
-std::string observed_table(const observed_rows& observed) {
+std::string observed_table(const observed_list& observed) {
   const auto time_text = [](std::int64_t unix_ns) {
     std::string text;
     messages::append_go_time(text, unix_ns - unix_ns % 1'000'000'000);
@@ -78,8 +69,8 @@ int show_observed(command_context& ctx) {
   ctx.flags.add("clear", &clears, "Delete the recorded connections instead of listing them.");
   if (const auto done = request.parse(ctx))
     return *done;
-  const auto answer = ctx.client.expect(clears ? "DELETE" : "GET", observed_path, request.query());
   if (clears) {
+    const auto answer = ctx.client.expect("DELETE", observed_path, request.query());
     if (!answer)
       return failed_request(ctx, "Error clearing the observed connections", answer.error());
     ctx.out(
@@ -87,25 +78,25 @@ int show_observed(command_context& ctx) {
         "report a pair again only that often.\n");
     return 0;
   }
-  const auto observed = decode_observed(answer);
+  const auto observed = ctx.client.expect<observed_list>("GET", observed_path, request.query());
   if (!observed)
     return failed_request(ctx, "Error listing the observed connections", observed.error());
-  if (observed->empty())
+  if (observed->value.empty())
     ctx.err(nothing_observed);
   if (ctx.is_json())
-    show_json(std::string_view(answer->body), ctx);
-  else if (!observed->empty())
-    ctx.out(observed_table(*observed));
+    show_json(std::string_view(observed->body), ctx);
+  else if (!observed->value.empty())
+    ctx.out(observed_table(observed->value));
   return 0;
 }
 
 messages::result<std::vector<std::string>> audited_datacenters(const api_client& client) {
   if (!client.datacenter().empty())
     return std::vector{client.datacenter()};
-  const auto answer = client.expect("GET", "/v1/catalog/datacenters");
+  const auto answer = client.expect<string_list>("GET", "/v1/catalog/datacenters");
   if (!answer)
     return answer.error();
-  auto names = strings_in(object_of("{\"All\":" + answer->body + "}"), "All");
+  auto names = answer->value;
   if (names.empty())
     return messages::failure{messages::errc::failed, "the agent knows no datacenter"};
   return names;
@@ -141,14 +132,15 @@ int suggest(command_context& ctx) {
     query.emplace_back("complete", "");
     if (ctx.client.datacenter().empty())
       query.emplace_back("dc", name);
-    const auto rows = decode_observed(ctx.client.expect("GET", observed_path, std::move(query)));
+    const auto rows = ctx.client.expect<observed_list>("GET", observed_path, std::move(query));
     if (!rows)
       return failed_request(
           ctx, "Error reading the connections observed in datacenter " + messages::go_quote(name),
           rows.error());
-    if (may_be_truncated(*rows))
+    const observed_rows pairs(rows->value.begin(), rows->value.end());
+    if (may_be_truncated(pairs))
       truncated.push_back(name);
-    observed.MergeFrom(*rows);
+    observed.MergeFrom(pairs);
   }
   const auto listed = ctx.client.expect("GET", "/v1/connect/intentions");
   const auto existing = listed ? decode_intentions(listed->body) : listed.error();

@@ -59,18 +59,16 @@ result<void> refuse_peer_source(std::string_view source) {
 
 // `names`: an ID, or source and destination. Unset: there is none.
 result<std::optional<Intention>> find_intention(const api_client& client, const word_list& names) {
-  const auto answer = names.size() == 1
-                          ? client.expect("GET", intention_path(names[0]), {}, {}, {200, 404})
-                          : client.expect("GET", exact_intention_path,
-                                          pair_query(names[0], names[1]), {}, {200, 404});
+  const auto answer =
+      names.size() == 1
+          ? client.expect<Intention>("GET", intention_path(names[0]), {}, {}, {200, 404})
+          : client.expect<Intention>("GET", exact_intention_path, pair_query(names[0], names[1]),
+                                     {}, {200, 404});
   if (!answer)
     return answer.error();
   if (answer->status == 404)
     return std::optional<Intention>();
-  Intention found;
-  if (auto read = messages::from_json(answer->body, found, {.ignore_unknown = true}); !read)
-    return read.error();
-  return std::optional(std::move(found));
+  return std::optional(answer->value);
 }
 
 // -- create ----------------------------------------------------------------------------
@@ -161,8 +159,8 @@ result<intention_rows> intentions_of_files(const word_list& files, const create_
   return all;
 }
 
-result<http_answer> put_intention(const api_client& client, const Intention& rule,
-                                  const std::string& id) {
+result<typed_response<confirmation>> put_intention(const api_client& client, const Intention& rule,
+                                                   const std::string& id) {
   if (!id.empty())
     return client.expect("PUT", intention_path(id), {}, messages::to_json(rule));
   return client.expect("PUT", exact_intention_path,
@@ -263,8 +261,9 @@ int get_intention(command_context& ctx) {
 
 // By ID where there is one: a delete by name takes the IDs of the destination's other intentions,
 // and fails if one of them has Meta.
-result<http_answer> remove_intention(const api_client& client, const word_list& names,
-                                     const terminal& with) {
+result<typed_response<confirmation>> remove_intention(const api_client& client,
+                                                      const word_list& names,
+                                                      const terminal& with) {
   if (auto local = refuse_peer_source(names[0]); !local)
     return local.error();
   const auto found = find_intention(client, names);
@@ -302,7 +301,7 @@ int match_intentions(command_context& ctx) {
     return complain(ctx, "Error: command requires exactly one argument: src or dst");
   if (by_source && by_destination)
     return complain(ctx, "Error: only one of -source or -destination may be specified");
-  const auto answer = ctx.client.expect(
+  const auto answer = ctx.client.expect<json_object>(
       "GET", std::string(intentions_path) + "/match",
       {{"by", by_source ? "source" : "destination"}, {"name", ctx.flags.rest()[0]}});
   if (!answer)
@@ -311,7 +310,7 @@ int match_intentions(command_context& ctx) {
     show_json(std::string_view(answer->body), ctx);
     return 0;
   }
-  for (const auto& list : object_of(answer->body)) {
+  for (const auto& list : answer->value) {
     const auto rules = decode_intentions(boost::json::serialize(list.value()));
     if (!rules)
       return failed_request(ctx, "Error matching the connection", rules.error());
@@ -333,15 +332,13 @@ int check_connection(command_context& ctx) {
   auto query = pair_query(names[0], names[1]);
   if (explains)
     query.emplace_back("explain", "");
-  const auto answer =
-      ctx.client.expect("GET", std::string(intentions_path) + "/check", std::move(query));
-  messages::IntentionCheck checked;
-  const auto read = answer ? messages::from_json(answer->body, checked, {.ignore_unknown = true})
-                           : answer.error();
-  if (!read) {
-    failed_request(ctx, "Error checking the connection", read.error());
+  const auto answer = ctx.client.expect<messages::IntentionCheck>(
+      "GET", std::string(intentions_path) + "/check", std::move(query));
+  if (!answer) {
+    failed_request(ctx, "Error checking the connection", answer.error());
     return check_failed;
   }
+  const auto& checked = answer->value;
   if (ctx.is_json())
     show_json(std::string_view(answer->body), ctx);
   else if (explains)

@@ -20,14 +20,15 @@ void print_impact(api_client client, messages::ServiceIntentions entry,
   deadline.wait_at_most(impact_timeout);
   client.mind(&deadline);
   entry.set_kind("service-intentions");
-  const auto response = client.request("POST", "/v1/internal/ui/intention-impact", std::move(query),
-                                       messages::to_json(entry));
-  if (response ? response->status >= 429 : attention::clock::now() >= deadline.until)
+  const auto response = client.quiet().expect<json_object>(
+      "POST", "/v1/internal/ui/intention-impact", std::move(query), messages::to_json(entry));
+  if (!response &&
+      (response.error().http_status >= 429 || attention::clock::now() >= deadline.until))
     with.err("Warning: could not check whether this change cuts observed traffic.\n");
   // Older agents lack the endpoint, and the write reports any other cause.
-  if (!response || response->status != 200)
+  if (!response)
     return;
-  const auto impact = object_of(response->body);
+  const auto& impact = response->value;
   for (const auto& cut : objects_in(impact, "Cut"))
     with.err(fmt::format("Warning: this change cuts observed traffic from {} to {}: {}.\n",
                          printable_name(text_at(cut, "Source")),

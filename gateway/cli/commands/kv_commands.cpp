@@ -82,22 +82,22 @@ int get_keys(const api_client& client, const kv_target& target, const get_option
   api_client::parameters query{{"keys", ""}};
   if (!options.recurse)
     query.emplace_back("separator", options.separator);
-  const auto answer = client.expect("GET", target.path, query, {}, {200, 404});
+  const auto answer = client.expect<string_list>("GET", target.path, query, {}, {200, 404});
   if (!answer)
     return failed_request(with, "Error querying Consul agent", answer.error());
-  for (const auto& each : elements(answer->status == 200 ? answer->body : "[]"))
-    with.out(std::string(each.as_string()) + "\n");
+  for (const auto& each : answer->value)
+    with.out(each + "\n");
   return 0;
 }
 
 int get_tree(const api_client& client, const kv_target& target, const get_options& options,
              const terminal& with) {
-  const auto answer = client.expect("GET", target.path, {{"recurse", ""}}, {}, {200, 404});
+  const auto answer =
+      client.expect<object_list>("GET", target.path, {{"recurse", ""}}, {}, {200, 404});
   if (!answer)
     return failed_request(with, "Error querying Consul agent", answer.error());
   bool first = true;
-  for (const auto& each : elements(answer->status == 200 ? answer->body : "[]")) {
-    const auto& entry = each.as_object();
+  for (const auto& entry : answer->value) {
     if (!options.detailed) {
       with.out(key_of(entry) + ":" + value_of(entry, options.base64) + "\n");
       continue;
@@ -110,13 +110,13 @@ int get_tree(const api_client& client, const kv_target& target, const get_option
 
 int get_one(const api_client& client, const kv_target& target, const get_options& options,
             const terminal& with) {
-  const auto answer = client.expect("GET", target.path, {}, {}, {200, 404});
+  const auto answer = client.expect<object_list>("GET", target.path, {}, {}, {200, 404});
   if (!answer)
     return failed_request(with, "Error querying Consul agent", answer.error());
-  const auto found = elements(answer->status == 200 ? answer->body : "[]");
+  const auto& found = answer->value;
   if (found.empty())
     return wrong_usage(with, "No key exists at: " + target.key);
-  const auto& entry = found.front().as_object();
+  const auto& entry = found.front();
   with.out(options.detailed ? details_of(entry, options.base64)
                             : value_of(entry, options.base64) + "\n");
   return 0;
@@ -222,10 +222,10 @@ int kv_put(command_context& ctx) {
   const auto target = find_kv_target(ctx.client, *key, how, ctx);
   if (!target)
     return failed_request(ctx, "Error! Failed writing data", target.error());
-  const auto answer = ctx.client.expect("PUT", target->path, query, *data);
+  const auto answer = ctx.client.expect<bool>("PUT", target->path, query, *data);
   if (!answer)
     return failed_request(ctx, "Error! Failed writing data", answer.error());
-  if (!answer->body.starts_with("true"))
+  if (!answer->value)
     return wrong_usage(ctx, refused_put(options, target->key));
   ctx.out("Success! " + accepted_put(options, target->key) + "\n");
   return 0;
@@ -259,11 +259,11 @@ int kv_delete(command_context& ctx) {
   const auto target = find_kv_target(ctx.client, *key, how, ctx);
   if (!target)
     return failed_request(ctx, "Error! Did not delete key " + *key, target.error());
-  const auto answer = ctx.client.expect("DELETE", target->path, query);
+  const auto answer = ctx.client.expect<bool>("DELETE", target->path, query);
   if (!answer)
     return failed_request(ctx, fmt::format("Error! Did not delete key {}", target->key),
                           answer.error());
-  if (!answer->body.starts_with("true"))
+  if (!answer->value)
     return wrong_usage(ctx, fmt::format("Did not delete key {}: CAS failed", target->key));
   ctx.out((recurse ? "Success! Deleted keys with prefix: " : "Success! Deleted key: ") +
           target->key + "\n");
@@ -293,12 +293,13 @@ int kv_export(command_context& ctx) {
   const auto target = find_kv_target(ctx.client, *prefix, how, ctx);
   if (!target)
     return failed_request(ctx, "Error querying Consul agent", target.error());
-  const auto answer = ctx.client.expect("GET", target->path, {{"recurse", ""}}, {}, {200, 404});
+  const auto answer =
+      ctx.client.expect<object_list>("GET", target->path, {{"recurse", ""}}, {}, {200, 404});
   if (!answer)
     return failed_request(ctx, "Error querying Consul agent", answer.error());
   std::string rows;
-  for (const auto& each : elements(answer->status == 200 ? answer->body : "[]"))
-    rows += (rows.empty() ? "" : ",\n") + exported(each.as_object());
+  for (const auto& each : answer->value)
+    rows += (rows.empty() ? "" : ",\n") + exported(each);
   ctx.out(rows.empty() ? "[]\n" : "[\n" + rows + "\n]\n");
   return 0;
 }

@@ -27,11 +27,11 @@ messages::result<bool> is_key_visible_in_txn(const api_client& client, const std
   messages::TxnKvOp read;
   read.set_verb(is_prefix ? "get-tree" : "get");
   read.set_key(key);
-  const auto response = client.expect(
+  const auto response = client.quiet().expect<json_object>(
       "PUT", "/v1/txn", {}, "[{\"KV\":" + messages::to_json(read) + "}]", {200, 403, 409});
   if (!response)
     return response.error();
-  return !objects_in(object_of(response->body), "Results").empty();
+  return !objects_in(response->value, "Results").empty();
 }
 
 // Whether this caller can see the key. Agents without exact names respond with 400.
@@ -41,7 +41,7 @@ messages::result<bool> is_key_visible(const api_client& client, const std::strin
   if (is_prefix)
     query = {{"keys", ""}, {"separator", "/"}};
   const auto response =
-      client.expect("GET", exact_kv_target(key).path, query, {}, {200, 400, 403, 404});
+      client.quiet().expect("GET", exact_kv_target(key).path, query, {}, {200, 400, 403, 404});
   if (!response)
     return response.error();
   if (response->status == 400)

@@ -30,28 +30,20 @@ failure while_it(std::string_view what, const failure& why) {
 
 result<lock_view> read_keys(const api_client& client, const std::string& key,
                             api_client::parameters query) {
-  const auto answer = client.expect("GET", key_path(key), std::move(query), {}, {200, 404});
+  const auto answer =
+      client.expect<std::vector<KvEntry>>("GET", key_path(key), std::move(query), {}, {200, 404});
   if (!answer)
     return answer.error();
-  lock_view seen{.index = answer->index};
-  for (const auto& each : elements(answer->status == 200 ? answer->body : "[]")) {
-    KvEntry entry;
-    if (auto read =
-            messages::from_json(boost::json::serialize(each), entry, {.ignore_unknown = true});
-        !read)
-      return read.error();
-    seen.entries.push_back(std::move(entry));
-  }
-  return seen;
+  return lock_view{answer->value, answer->index};
 }
 
 // Whether it was written, or removed.
 result<bool> change(const api_client& client, const std::string& method, const std::string& key,
                     api_client::parameters query, const std::string& value = {}) {
-  const auto answer = client.expect(method, key_path(key), std::move(query), value);
+  const auto answer = client.expect<bool>(method, key_path(key), std::move(query), value);
   if (!answer)
     return answer.error();
-  return answer->body.starts_with("true");
+  return answer->value;
 }
 
 const KvEntry* find_key(const lock_view& seen, const std::string& key) {

@@ -59,10 +59,10 @@ result<void> lock_holder::begin_session(const std::string& name) {
                                    {"Behavior", claim_->session_behavior()}};
   renewed_ = clock::now();
   const auto made =
-      client_->expect("PUT", "/v1/session/create", {}, boost::json::serialize(wanted));
+      client_->expect<json_object>("PUT", "/v1/session/create", {}, boost::json::serialize(wanted));
   if (!made)
     return with_detail(made.error(), "failed to create session: " + made.error().detail);
-  session_ = text_at(object_of(made->body), "ID");
+  session_ = text_at(made->value, "ID");
   return {};
 }
 

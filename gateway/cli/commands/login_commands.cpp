@@ -214,10 +214,11 @@ int list_binding_rules(command_context& ctx) {
   api_client::parameters query;
   if (!method.empty())
     query.emplace_back("authmethod", method);
-  const auto response = ctx.client.expect("GET", binding_rule_kind.list_path, std::move(query));
+  const auto response =
+      ctx.client.expect<json::value>("GET", binding_rule_kind.list_path, std::move(query));
   if (!response)
     return failed_request(ctx, "Failed to retrieve the list", response.error());
-  return request.show(response->body, show_plain);
+  return request.show(*response, show_plain);
 }
 
 // Of auth methods by their name, of binding rules by their ID.
@@ -335,10 +336,11 @@ int log_in(command_context& ctx) {
   for (const auto& [key, value] : meta)
     says[key] = value;
   body["Meta"] = std::move(says);
-  const auto made = ctx.client.expect("POST", "/v1/acl/login", {}, json::serialize(body));
+  const auto made =
+      ctx.client.expect<json_object>("POST", "/v1/acl/login", {}, json::serialize(body));
   if (!made)
     return failed_request(ctx, "Error logging in", made.error());
-  if (auto kept = write_for_owner(sink, text_at(object_of(made->body), "SecretID")); !kept)
+  if (auto kept = write_for_owner(sink, text_at(made->value, "SecretID")); !kept)
     return failed_request(ctx, "Error writing token to file sink", kept.error());
   return 0;
 }

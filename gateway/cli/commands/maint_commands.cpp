@@ -44,11 +44,17 @@ std::string maintenance_text(const boost::json::object& checks) {
   return out;
 }
 
-// By id, as the agent itself shows its own.
-boost::json::object checks_of_node(std::string_view answer) {
-  boost::json::object checks;
-  for (const auto& each : elements(answer)) {
-    const auto& check = each.as_object();
+// By ID, as the agent itself shows its own. `node` is empty for those.
+messages::result<json_object> checks_of_node(const api_client& client, const std::string& node) {
+  if (node.empty()) {
+    const auto own = client.expect<json_object>("GET", "/v1/agent/checks");
+    return own ? messages::result<json_object>(own->value) : own.error();
+  }
+  const auto listed = client.expect<object_list>("GET", "/v1/health/node/" + escape(node, false));
+  if (!listed)
+    return listed.error();
+  json_object checks;
+  for (const auto& check : listed->value) {
     // One that passes is an order to end it, which the agent has yet to hear.
     if (text_at(check, "Status") == "critical")
       checks[text_at(check, "CheckID")] = check;
@@ -57,13 +63,11 @@ boost::json::object checks_of_node(std::string_view answer) {
 }
 
 int list_maintenance(const maintenance_options& options, const command_context& ctx) {
-  const bool is_own = options.node.empty();
-  const auto answer = ctx.client.expect(
-      "GET", is_own ? "/v1/agent/checks" : "/v1/health/node/" + escape(options.node, false));
+  const auto answer = checks_of_node(ctx.client, options.node);
   if (!answer)
     return failed_request(ctx, "Error getting checks", answer.error());
   boost::json::object found;
-  for (const auto& each : is_own ? object_of(answer->body) : checks_of_node(answer->body)) {
+  for (const auto& each : *answer) {
     const std::string_view id = each.key();
     if (id == node_check || id.starts_with(service_checks))
       found[each.key()] = each.value();

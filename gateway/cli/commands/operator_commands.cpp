@@ -27,11 +27,6 @@ std::uint64_t count_at(const json::object& object, std::string_view name) {
   return not_one.failed() ? 0 : count;
 }
 
-json::array array_at(const json::object& object, std::string_view name) {
-  const auto* found = object.if_contains({name.data(), name.size()});
-  return found == nullptr || !found->is_array() ? json::array() : found->as_array();
-}
-
 // -- operator raft -------------------------------------------------------------------
 
 // How far behind the leader's last entry, as it was when both were last asked.
@@ -44,18 +39,15 @@ std::string distance(const json::object& server, std::uint64_t leaders) {
   return fmt::format("{} {}", behind, behind == 1 ? "commit" : "commits");
 }
 
-std::string table_of_peers(const json::array& servers) {
+std::string table_of_peers(const object_list& servers) {
   std::uint64_t leaders = 0;
   for (const auto& each : servers) {
-    if (each.is_object() && bool_at(each.as_object(), "Leader"))
-      leaders = count_at(each.as_object(), "LastIndex");
+    if (bool_at(each, "Leader"))
+      leaders = count_at(each, "LastIndex");
   }
   std::vector<std::vector<std::string>> rows{{"Node", "ID", "Address", "State", "Voter",
                                               "RaftProtocol", "Commit Index", "Trails Leader By"}};
-  for (const auto& each : servers) {
-    if (!each.is_object())
-      continue;
-    const auto& server = each.as_object();
+  for (const auto& server : servers) {
     const auto protocol = text_at(server, "ProtocolVersion");
     rows.push_back({text_at(server, "Node"), text_at(server, "ID"), text_at(server, "Address"),
                     bool_at(server, "Leader") ? "leader" : "follower",
@@ -70,14 +62,14 @@ int list_peers(command_context& ctx) {
   ctx.add_format_flag();
   if (const auto done = ctx.parse())
     return *done;
-  const auto answer = ctx.client.expect("GET", "/v1/operator/raft/configuration");
+  const auto answer = ctx.client.expect<json_object>("GET", "/v1/operator/raft/configuration");
   if (!answer)
     return failed_request(ctx, "Error getting peers: Failed to retrieve raft configuration",
                           answer.error());
   if (ctx.is_json())
     show_json(answer->body, ctx);
   else
-    ctx.out(table_of_peers(array_at(object_of(answer->body), "Servers")));
+    ctx.out(table_of_peers(objects_in(answer->value, "Servers")));
   return 0;
 }
 
@@ -120,14 +112,15 @@ int transfer_leader(command_context& ctx) {
   api_client::parameters query;
   if (!id.empty())
     query.emplace_back("id", id);
-  const auto answer = ctx.client.expect("POST", "/v1/operator/raft/transfer-leader", query);
+  const auto answer =
+      ctx.client.expect<json_object>("POST", "/v1/operator/raft/transfer-leader", query);
   if (!answer) {
     // The missing colon and letter are what scripts know.
     ctx.err(fmt::format("Error transfering leadership: Failed to transfer leadership {}\n",
                         answer.error().detail));
     return 1;
   }
-  if (!bool_at(object_of(answer->body), "Success"))
+  if (!bool_at(answer->value, "Success"))
     return ctx.fail("Error transfering leadership: Failed to transfer leadership");
   ctx.out("Success\n");
   return 0;
@@ -139,14 +132,14 @@ int get_config(command_context& ctx) {
   ctx.add_format_flag();
   if (const auto done = ctx.parse())
     return *done;
-  const auto answer = ctx.client.expect("GET", configuration_path);
+  const auto answer = ctx.client.expect<json_object>("GET", configuration_path);
   if (!answer)
     return failed_request(ctx, "Error querying Autopilot configuration", answer.error());
   if (ctx.is_json()) {
     show_json(answer->body, ctx);
     return 0;
   }
-  const auto rules = object_of(answer->body);
+  const auto& rules = answer->value;
   const auto quoted = [&](std::string_view name) {
     return messages::go_quote(text_at(rules, name));
   };
@@ -219,18 +212,18 @@ int set_config(command_context& ctx) {
   changes.add_flags(ctx.flags);
   if (const auto done = ctx.parse())
     return *done;
-  const auto current = ctx.client.expect("GET", configuration_path);
+  const auto current = ctx.client.expect<json_object>("GET", configuration_path);
   if (!current)
     return failed_request(ctx, "Error querying Autopilot configuration", current.error());
-  auto rules = object_of(current->body);
+  auto rules = current->value;
   changes.apply_to(rules);
   // Not over what somebody else has changed since.
   const auto answer =
-      ctx.client.expect("PUT", configuration_path, {{"cas", number_at(rules, "ModifyIndex")}},
-                        json::serialize(rules));
+      ctx.client.expect<bool>("PUT", configuration_path, {{"cas", number_at(rules, "ModifyIndex")}},
+                              json::serialize(rules));
   if (!answer)
     return failed_request(ctx, "Error setting Autopilot configuration", answer.error());
-  if (answer->body.find("true") == std::string::npos) {
+  if (!answer->value) {
     ctx.out("Configuration could not be atomically updated, please try again\n");
     return 1;
   }
@@ -242,9 +235,9 @@ int set_config(command_context& ctx) {
 
 // By server name. Empty if the agent cannot tell: Consul and 0.11.0 lack the route.
 json::object troupe_versions(const api_client& client) {
-  const auto answer = client.expect("GET", "/v1/operator/upgrade/status");
+  const auto answer = client.expect<json_object>("GET", "/v1/operator/upgrade/status");
   json::object versions;
-  for (const auto& agent : objects_in(object_of(answer ? answer->body : ""), "Agents"))
+  for (const auto& agent : objects_in(answer ? answer->value : json_object(), "Agents"))
     versions[text_at(agent, "Node")] = text_at(agent, "Version");
   return versions;
 }
@@ -280,12 +273,10 @@ std::string text_of_server(const json::object& server, const json::object& versi
   return out;
 }
 
-std::string list_of_ids(std::string_view title, const json::array& ids) {
+std::string list_of_ids(std::string_view title, const string_list& ids) {
   std::string out = fmt::format("{}:\n", title);
-  for (const auto& each : ids) {
-    if (each.is_string())
-      out += fmt::format("   {}\n", std::string_view(each.as_string()));
-  }
+  for (const auto& each : ids)
+    out += fmt::format("   {}\n", each);
   return out;
 }
 
@@ -298,8 +289,8 @@ std::string text_of_state(const json::object& state, const json::object& version
   line("Failure Tolerance:", number_at(state, "FailureTolerance"));
   line("Optimistic Failure Tolerance:", number_at(state, "OptimisticFailureTolerance"));
   line("Leader:", text_at(state, "Leader"));
-  out += list_of_ids("Voters", array_at(state, "Voters"));
-  if (const auto replicas = array_at(state, "ReadReplicas"); !replicas.empty())
+  out += list_of_ids("Voters", strings_in(state, "Voters"));
+  if (const auto replicas = strings_in(state, "ReadReplicas"); !replicas.empty())
     out += list_of_ids("Read Replicas", replicas);
   std::map<std::string, std::string> sorted;
   const auto servers = object_at(state, "Servers");
@@ -317,13 +308,13 @@ int state(command_context& ctx) {
   ctx.add_format_flag();
   if (const auto done = ctx.parse())
     return *done;
-  const auto answer = ctx.client.expect("GET", "/v1/operator/autopilot/state");
+  const auto answer = ctx.client.expect<json_object>("GET", "/v1/operator/autopilot/state");
   if (!answer)
     return failed_request(ctx, "Error querying Autopilot state", answer.error());
   if (ctx.is_json())
     show_json(answer->body, ctx);
   else
-    ctx.out(text_of_state(object_of(answer->body), troupe_versions(ctx.client)) + "\n");
+    ctx.out(text_of_state(answer->value, troupe_versions(ctx.client)) + "\n");
   return 0;
 }
 

@@ -12,14 +12,12 @@
 namespace troupe::gateway::cli {
 
 std::optional<std::vector<std::string>> peering_names(const api_client& client) {
-  const auto answer = client.expect("GET", "/v1/peerings");
+  const auto answer = client.quiet().expect<object_list>("GET", "/v1/peerings");
   if (!answer)
     return std::nullopt;
   std::vector<std::string> names;
-  for (const auto& each : elements(answer->body)) {
-    if (each.is_object())
-      names.push_back(text_at(each.get_object(), "Name"));
-  }
+  for (const auto& each : answer->value)
+    names.push_back(text_at(each, "Name"));
   return names;
 }
 

@@ -59,13 +59,14 @@ int generate_peering_token(command_context& ctx) {
     for (const auto address : std::views::split(list, ','))
       addresses.emplace_back(std::string(address.begin(), address.end()));
   }
-  const auto answer = ctx.client.expect("POST", "/v1/peering/token", {}, json::serialize(body));
+  const auto answer =
+      ctx.client.expect<json_object>("POST", "/v1/peering/token", {}, json::serialize(body));
   if (!answer)
     return failed_request(ctx, "Error generating peering token for " + given.name, answer.error());
   if (ctx.is_json())
     show_json(answer->body, ctx);
   else
-    ctx.out(text_at(object_of(answer->body), "PeeringToken") + "\n");
+    ctx.out(text_at(answer->value, "PeeringToken") + "\n");
   return 0;
 }
 
@@ -104,7 +105,7 @@ int list_peerings(command_context& ctx) {
   ctx.add_format_flag();
   if (const auto done = ctx.parse())
     return *done;
-  const auto answer = ctx.client.expect("GET", "/v1/peerings");
+  const auto answer = ctx.client.expect<object_list>("GET", "/v1/peerings");
   if (!answer)
     return failed_request(ctx, "Error listing peerings", answer.error());
   if (ctx.is_json()) {
@@ -114,10 +115,7 @@ int list_peerings(command_context& ctx) {
   std::vector<std::vector<std::string>> rows{
       {"Name", "State", "Imported Svcs", "Exported Svcs", "Meta", "Lag"}};
   std::string problems;
-  for (const auto& each : elements(answer->body)) {
-    if (!each.is_object())
-      continue;
-    const auto& peering = each.get_object();
+  for (const auto& peering : answer->value) {
     const auto status = object_at(peering, "StreamStatus");
     rows.push_back({text_at(peering, "Name"), text_at(peering, "State"),
                     count_of(status, "ImportedServices"), count_of(status, "ExportedServices"),
@@ -168,10 +166,10 @@ std::string peering_text(const json::object& peering) {
 }
 
 // Unset: the error has been shown.
-std::optional<std::string> fetch_peering(const peering_flags& given, const command_context& ctx) {
-  auto answer = ctx.client.expect("GET", given.path(), {}, {}, {200, 404});
+std::optional<json_object> fetch_peering(const peering_flags& given, const command_context& ctx) {
+  auto answer = ctx.client.expect<json_object>("GET", given.path(), {}, {}, {200, 404});
   if (answer && answer->status == 200)
-    return std::move(answer->body);
+    return std::move(answer->value);
   if (answer)
     ctx.err(fmt::format("No peering with name {} found.\n", given.name));
   else
@@ -190,7 +188,7 @@ int read_peering(command_context& ctx) {
   if (ctx.is_json())
     show_json(*found, ctx);
   else
-    ctx.out(peering_text(object_of(*found)));
+    ctx.out(peering_text(*found));
   return 0;
 }
 
@@ -202,7 +200,7 @@ int list_peering_exports(command_context& ctx) {
   const auto found = fetch_peering(given, ctx);
   if (!found)
     return 1;
-  const auto names = strings_in(object_at(object_of(*found), "StreamStatus"), "ExportedServices");
+  const auto names = strings_in(object_at(*found, "StreamStatus"), "ExportedServices");
   if (ctx.is_json())
     show_json(json::value_from(names), ctx);
   else if (!names.empty())

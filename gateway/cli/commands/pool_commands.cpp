@@ -96,10 +96,9 @@ std::string misuse_of_keyring(const keyring_options& options) {
 
 // "WAN:" and its keys, each with how many of the pool's members have it.
 std::string pool_text(const boost::json::object& pool, std::string_view keys) {
-  const auto* wan = pool.if_contains("WAN");
-  const bool is_wan = wan != nullptr && wan->is_bool() && wan->as_bool();
   std::string text =
-      "\n" + (is_wan ? std::string("WAN") : text_at(pool, "Datacenter") + " (LAN)") + ":\n";
+      "\n" + (bool_at(pool, "WAN") ? std::string("WAN") : text_at(pool, "Datacenter") + " (LAN)") +
+      ":\n";
   const auto messages = object_at(pool, "Messages");
   for (const auto& each : messages)
     text += fmt::format("  ===> {}: {}\n", std::string_view(each.key()),
@@ -120,15 +119,15 @@ int list_keys(const keyring_options& options, api_client::parameters query,
                          : "==> Gathering installed primary encryption keys...\n");
   if (options.local_only)
     query.emplace_back("local-only", "true");
-  const auto answer = ctx.client.expect("GET", "/v1/operator/keyring", query);
+  const auto answer = ctx.client.expect<object_list>("GET", "/v1/operator/keyring", query);
   if (!answer)
     return failed_request(ctx, "error", answer.error());
   if (ctx.is_json()) {
     show_json(answer->body, ctx);
     return 0;
   }
-  for (const auto& pool : elements(answer->body))
-    ctx.out(pool_text(pool.as_object(), options.list ? "Keys" : "PrimaryKeys"));
+  for (const auto& pool : answer->value)
+    ctx.out(pool_text(pool, options.list ? "Keys" : "PrimaryKeys"));
   return 0;
 }
 

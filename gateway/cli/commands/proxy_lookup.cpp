@@ -20,12 +20,12 @@ messages::result<std::string> find_one_service(
     const api_client& client, const std::string& what,
     const std::function<bool(const boost::json::object&)>& matches) {
   using messages::errc;
-  const auto answer = client.expect("GET", "/v1/agent/services");
+  const auto answer = client.quiet().expect<json_object>("GET", "/v1/agent/services");
   if (!answer)
     return with_detail(answer.error(),
                        fmt::format("Failed looking up the {}: {}", what, answer.error().detail));
   std::vector<std::string> ids;
-  for (const auto& each : object_of(answer->body)) {
+  for (const auto& each : answer->value) {
     if (each.value().is_object() && matches(each.value().as_object()))
       ids.emplace_back(each.key());
   }
@@ -43,11 +43,12 @@ messages::result<std::string> find_one_service(
 messages::result<boost::json::object> find_in_catalog(const api_client& client,
                                                       const std::string& id,
                                                       const std::string& node_name) {
-  const auto answer = client.expect("GET", "/v1/catalog/node-services/" + escape(node_name, false),
-                                    {{"merge-central-config", ""}});
+  const auto answer = client.quiet().expect<json_object>(
+      "GET", "/v1/catalog/node-services/" + escape(node_name, false),
+      {{"merge-central-config", ""}});
   if (!answer)
     return answer.error();
-  const auto listed = object_of(answer->body);
+  const auto& listed = answer->value;
   for (auto& service : objects_in(listed, "Services")) {
     if (text_at(service, "ID") == id) {
       service["Datacenter"] = text_at(object_at(listed, "Node"), "Datacenter");
@@ -62,10 +63,11 @@ messages::result<boost::json::object> find_in_catalog(const api_client& client,
 
 messages::result<boost::json::object> find_on_agent(const api_client& client,
                                                     const std::string& id) {
-  const auto answer = client.expect("GET", "/v1/agent/service/" + escape(id, false));
+  const auto answer =
+      client.quiet().expect<json_object>("GET", "/v1/agent/service/" + escape(id, false));
   if (!answer)
     return answer.error();
-  return object_of(answer->body);
+  return answer->value;
 }
 
 }  // namespace

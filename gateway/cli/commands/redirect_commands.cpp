@@ -133,10 +133,10 @@ void exclude_inbound(int port, redirect_plan& plan) {
 
 messages::result<void> exclude_exposed_checks(const api_client& client,
                                               const std::string& service_id, redirect_plan& plan) {
-  const auto answer = client.expect("GET", "/v1/agent/checks");
+  const auto answer = client.quiet().expect<json_object>("GET", "/v1/agent/checks");
   if (!answer)
     return answer.error();
-  const auto checks = object_of(answer->body);
+  const auto& checks = answer->value;
   for (const auto& each : checks) {
     const auto check = object_at(checks, each.key());
     if (text_at(check, "ServiceID") == service_id)

@@ -20,15 +20,6 @@ namespace {
 
 constexpr const char* replication_path = "/v1/operator/replication";
 
-std::vector<json::object> replicators_in(const std::string& body) {
-  std::vector<json::object> rows;
-  for (const auto& each : elements(body)) {
-    if (const auto* row = each.if_object())
-      rows.push_back(*row);
-  }
-  return rows;
-}
-
 std::string replicator_name(const json::object& row) {
   const auto prefix = text_at(row, "Prefix");
   return text_at(row, "Kind") + (prefix.empty() ? "" : " " + prefix);
@@ -42,15 +33,11 @@ std::string replicator_lag(const json::object& row) {
 
 // A line for each, after a line break.
 std::string removal_names(const json::object& row) {
-  const auto* found = row.if_contains("PendingRemovalNames");
-  if (found == nullptr || !found->is_array())
-    return {};
+  const auto names = strings_in(row, "PendingRemovalNames");
   std::string lines;
-  for (const auto& name : found->get_array()) {
-    if (name.is_string())
-      lines += "\n    " + std::string(name.get_string());
-  }
-  if (std::to_string(found->get_array().size()) != number_at(row, "PendingRemovals"))
+  for (const auto& name : names)
+    lines += "\n    " + name;
+  if (!names.empty() && std::to_string(names.size()) != number_at(row, "PendingRemovals"))
     lines += "\n    ...";
   return lines;
 }
@@ -93,14 +80,14 @@ int show_replication(command_context& ctx) {
     return *done;
   if (!ctx.flags.rest().empty())
     return ctx.usage_error("Error: this command takes no arguments");
-  const auto response = ctx.client.expect("GET", replication_path);
+  const auto response = ctx.client.expect<object_list>("GET", replication_path);
   if (!response)
     return failed_request(ctx, "Error reading the replication status", response.error());
   std::vector<std::vector<std::string>> rows{
       {"Replicator", "Source", "Destination", "State", "Lag", "Index"}};
   std::string notes;
   bool is_healthy = true;
-  for (const auto& row : replicators_in(response->body)) {
+  for (const auto& row : response->value) {
     const auto state = text_at(row, "State");
     rows.push_back({replicator_name(row), text_at(row, "Source"), text_at(row, "Destination"),
                     state, replicator_lag(row), number_at(row, "ReplicatedIndex")});
@@ -138,12 +125,12 @@ int resume_replication(command_context& ctx) {
   if (source.empty() || !ctx.flags.rest().empty())
     return ctx.usage_error("Error: name the rebuilt datacenter with -source");
   source = messages::folded(source);
-  const auto response = ctx.client.expect("GET", replication_path);
+  const auto response = ctx.client.expect<object_list>("GET", replication_path);
   if (!response)
     return failed_request(ctx, "Error reading the replication status", response.error());
   std::map<std::string, std::string> ids;
   std::string losses;
-  for (const auto& row : replicators_in(response->body)) {
+  for (const auto& row : response->value) {
     if (text_at(row, "Source") != source)
       continue;
     const auto state = text_at(row, "State");

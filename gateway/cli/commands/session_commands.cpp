@@ -38,17 +38,6 @@ int print_session_result(const command_context& ctx, std::string_view json, std:
   return 0;
 }
 
-std::vector<Session> sessions_in(std::string_view json) {
-  std::vector<Session> found;
-  for (const auto& each : elements(json)) {
-    if (messages::from_json(boost::json::serialize(each), found.emplace_back(),
-                            {.ignore_unknown = true}))
-      continue;
-    found.pop_back();
-  }
-  return found;
-}
-
 std::string or_dash(const std::string& text) {
   return text.empty() ? "-" : text;
 }
@@ -111,20 +100,20 @@ int create_session(command_context& ctx) {
         .push_back(boost::json::object{{"ID", each}});
   }
   const auto made =
-      ctx.client.expect("PUT", "/v1/session/create", {}, boost::json::serialize(body));
+      ctx.client.expect<json_object>("PUT", "/v1/session/create", {}, boost::json::serialize(body));
   if (!made)
     return failed_request(ctx, "Error creating session", made.error());
-  return print_session_result(ctx, made->body, text_at(object_of(made->body), "ID") + "\n");
+  return print_session_result(ctx, made->body, text_at(made->value, "ID") + "\n");
 }
 
 int read_session(command_context& ctx) {
   if (const auto done = parse_session_flags(ctx, true))
     return *done;
-  const auto answer =
-      ctx.client.expect("GET", "/v1/session/info/" + escape(ctx.flags.rest().front(), false));
+  const auto answer = ctx.client.expect<std::vector<Session>>(
+      "GET", "/v1/session/info/" + escape(ctx.flags.rest().front(), false));
   if (!answer)
     return failed_request(ctx, "Error reading session", answer.error());
-  const auto found = sessions_in(answer->body);
+  const auto& found = answer->value;
   if (found.empty())
     return wrong_usage(ctx, "No session exists with the ID: " + ctx.flags.rest().front());
   return print_session_result(ctx, messages::to_json(found.front()),
@@ -136,13 +125,13 @@ int list_sessions(command_context& ctx) {
   ctx.flags.add("node", &node, "List only the sessions of this node.");
   if (const auto done = parse_session_flags(ctx, false))
     return *done;
-  const auto answer = ctx.client.expect(
+  const auto answer = ctx.client.expect<std::vector<Session>>(
       "GET", node.empty() ? "/v1/session/list" : "/v1/session/node/" + escape(node, false));
   if (!answer)
     return failed_request(ctx, "Error listing sessions", answer.error());
   std::vector<std::vector<std::string>> rows{
       {"ID", "Node", "TTL", "Lock delay", "Behavior", "Name"}};
-  for (const auto& each : sessions_in(answer->body))
+  for (const auto& each : answer->value)
     rows.push_back({each.id(), each.node(), or_dash(each.ttl()), delay_of(each), each.behavior(),
                     or_dash(each.name())});
   return print_session_result(ctx, answer->body, rows.size() == 1 ? "" : table(rows));

@@ -38,10 +38,10 @@ void put_defaults(const messages::ConfigEntry& entry, defaults_by_service& all) 
 messages::result<defaults_by_service> stored_defaults(const api_client& client) {
   defaults_by_service all;
   for (const char* path : {"/v1/config/proxy-defaults", "/v1/config/service-defaults"}) {
-    const auto response = client.expect("GET", path);
+    const auto response = client.expect<object_list>("GET", path);
     if (!response)
       return response.error();
-    for (const auto& each : elements(response->body)) {
+    for (const auto& each : response->value) {
       const auto entry = messages::config_entries::read_json(boost::json::serialize(each));
       if (!entry)
         return entry.error();
@@ -124,26 +124,20 @@ messages::result<closed_services> closed_by(const api_client& client,
   };
   if (std::ranges::none_of(after, may_close))
     return closed;
-  const auto response =
-      client.expect("GET",
-                    entry.has_proxy_defaults()
-                        ? "/v1/health/services"
-                        : "/v1/health/connect/" + escape(entry.service_defaults().name(), false),
-                    {{"filter", R"(Service.Kind == "connect-proxy")"}});
+  const auto response = client.expect<std::vector<messages::CheckServiceNode>>(
+      "GET",
+      entry.has_proxy_defaults()
+          ? "/v1/health/services"
+          : "/v1/health/connect/" + escape(entry.service_defaults().name(), false),
+      {{"filter", R"(Service.Kind == "connect-proxy")"}});
   if (!response)
     return response.error();
   if (response->is_filtered)
     with.err(
         "Warning: this change may close sidecars that the token cannot read: it lacks service:read "
         "or node:read.\n");
-  for (const auto& each : elements(response->body)) {
-    messages::CheckServiceNode row;
-    if (auto read =
-            messages::from_json(boost::json::serialize(each), row, {.ignore_unknown = true});
-        !read)
-      return read.error();
+  for (const auto& row : response->value)
     add_closed(row.service(), *before, after, closed);
-  }
   return closed;
 }
 
@@ -156,7 +150,7 @@ void warn_of_closed_sidecars(api_client client, messages::ConfigEntry entry, con
   attention deadline;
   deadline.wait_at_most(sidecar_impact_timeout);
   client.mind(&deadline);
-  const auto closed = closed_by(client, entry, with);
+  const auto closed = closed_by(client.quiet(), entry, with);
   if (!closed) {
     if (entry.proxy_defaults().envoy_extensions_size() +
             entry.service_defaults().envoy_extensions_size() >

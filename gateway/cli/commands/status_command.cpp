@@ -97,19 +97,16 @@ int status(command_context& ctx) {
     ctx.usage_error("status takes no arguments; use -datacenter=NAME");
     return unknown_exit;
   }
-  const auto response = ctx.client.expect("GET", "/v1/status/problems");
-  messages::ProblemList list;
-  const auto read = response ? messages::from_json(response->body, list, {.ignore_unknown = true})
-                             : messages::result<void>(response.error());
-  if (!read) {
-    failed_request(ctx, "Error reading the problem list", read.error());
+  const auto response = ctx.client.expect<messages::ProblemList>("GET", "/v1/status/problems");
+  if (!response) {
+    failed_request(ctx, "Error reading the problem list", response.error());
     return unknown_exit;
   }
   if (ctx.is_json())
     show_json(std::string_view(response->body), ctx);
   else
-    show(list, is_detailed, ctx);
-  return exit_code_of(list.status());
+    show(response->value, is_detailed, ctx);
+  return exit_code_of(response->value.status());
 }
 
 }  // namespace

@@ -9,9 +9,11 @@
 #include <fmt/format.h>
 
 #include "gateway/cli/api_client.hpp"
+#include "gateway/cli/attention.hpp"
 #include "gateway/cli/command_context.hpp"
 #include "gateway/cli/json_text.hpp"
 #include "gateway/cli/output_format.hpp"
+#include "gateway/cli/response_check.hpp"
 #include "gateway/cli/table.hpp"
 #include "messages/catalog/timeline.hpp"
 #include "messages/json/json_codec.hpp"
@@ -26,16 +28,6 @@ using std::chrono::nanoseconds;
 
 constexpr auto path = "/v1/timeline";
 constexpr std::uint64_t shown_by_default = 50;
-
-std::vector<TimelineEntry> entries_in(std::string_view json) {
-  std::vector<TimelineEntry> found;
-  for (const auto& each : elements(json)) {
-    TimelineEntry entry;
-    if (messages::from_json(boost::json::serialize(each), entry, {.ignore_unknown = true}))
-      found.push_back(std::move(entry));
-  }
-  return found;
-}
 
 // As in the agents' logs.
 std::string time_of(const TimelineEntry& entry) {
@@ -111,29 +103,43 @@ void show_line(const TimelineEntry& entry, const command_context& ctx) {
                       why));
 }
 
+messages::result<void> show_event(std::string_view data, const command_context& ctx) {
+  std::vector<TimelineEntry> entries;
+  const auto parsed = parse_response("GET", path, data);
+  if (const auto decoded = parsed ? decode_body(*parsed, entries) : parsed.error(); !decoded)
+    return unreadable_response("GET", path, decoded.error().detail);
+  for (const auto& entry : entries)
+    show_line(entry, ctx);
+  return {};
+}
+
 // Until the user ends it, which is no failure; or until the agent does.
 int follow(const wishes& wanted, std::uint64_t known, const command_context& ctx) {
   auto query = wanted.query();
   query.emplace_back("stream", "");
   query.emplace_back("index", std::to_string(known));
   std::string unread;
+  messages::result<void> shown;
+  attention deadline;
+  auto client = ctx.client;
+  client.mind(&deadline);
   const auto take = [&](std::string_view piece) {
     unread += piece;
     for (auto end = unread.find('\n'); end != std::string::npos; end = unread.find('\n')) {
       constexpr std::string_view data = "data: ";
       const auto line = std::string_view(unread).substr(0, end);
-      if (line.starts_with(data)) {
-        for (const auto& entry : entries_in(line.substr(data.size())))
-          show_line(entry, ctx);
-      }
+      if (shown && line.starts_with(data))
+        shown = show_event(line.substr(data.size()), ctx);
+      if (!shown)
+        deadline.until = attention::clock::now();
       unread.erase(0, end + 1);
     }
   };
   std::signal(SIGINT, [](int) { std::_Exit(0); });
-  const auto ended = ctx.client.follow(path, query, take);
+  const auto ended = client.follow(path, query, take);
   std::signal(SIGINT, SIG_DFL);
-  if (!ended)
-    return failed_request(ctx, "Error following the timeline", ended.error());
+  if (!shown || !ended)
+    return failed_request(ctx, "Error following the timeline", (shown ? ended : shown).error());
   ctx.err("\nThe agent closed the event stream: it has stopped or crashed.\n");
   return 1;
 }
@@ -148,14 +154,14 @@ int timeline(command_context& ctx) {
   auto query = wanted.query();
   if (wanted.limit || wanted.since.empty())
     query.emplace_back("limit", std::to_string(wanted.limit.value_or(shown_by_default)));
-  const auto answer = ctx.client.expect("GET", path, query);
+  const auto answer = ctx.client.expect<std::vector<TimelineEntry>>("GET", path, query);
   if (!answer)
     return failed_request(ctx, "Error reading the timeline", answer.error());
   if (ctx.is_json() && !wanted.follows) {
     show_json(answer->body, ctx);
     return 0;
   }
-  const auto entries = entries_in(answer->body);
+  const auto& entries = answer->value;
   if (wanted.follows) {
     for (const auto& entry : entries)
       show_line(entry, ctx);

@@ -44,10 +44,10 @@ int show_upgrade(command_context& ctx) {
     return *done;
   if (!ctx.flags.rest().empty())
     return ctx.usage_error("Error: this command takes no arguments");
-  const auto response = ctx.client.expect("GET", "/v1/operator/upgrade/status");
+  const auto response = ctx.client.expect<json_object>("GET", "/v1/operator/upgrade/status");
   if (!response)
     return failed_request(ctx, "Error reading the upgrade status", response.error());
-  const auto status = object_of(response->body);
+  const auto& status = response->value;
   if (ctx.is_json())
     show_json(response->body, ctx);
   else

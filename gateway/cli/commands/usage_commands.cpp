@@ -114,7 +114,7 @@ int show_instances(command_context& ctx) {
   api_client::parameters query;
   if (of_all)
     query.emplace_back("global", "");
-  const auto answer = ctx.client.expect("GET", "/v1/operator/usage", query);
+  const auto answer = ctx.client.expect<json_object>("GET", "/v1/operator/usage", query);
   if (!answer)
     return failed_request(ctx, "Error fetching usage information", answer.error());
   if (ctx.is_json()) {
@@ -122,7 +122,7 @@ int show_instances(command_context& ctx) {
     return 0;
   }
   usage_by_datacenter all;
-  const auto usage = object_at(object_of(answer->body), "Usage");
+  const auto usage = object_at(answer->value, "Usage");
   for (const auto& each : usage)
     all[std::string(each.key())] = object_at(usage, each.key());
   if (!only_mesh)
@@ -139,7 +139,7 @@ int show_callers(command_context& ctx) {
     return *done;
   if (!ctx.flags.rest().empty())
     return wrong_usage(ctx, "Too many arguments (expected 0)");
-  const auto answer = ctx.client.expect("GET", "/v1/agent/callers");
+  const auto answer = ctx.client.expect<object_list>("GET", "/v1/agent/callers");
   if (!answer)
     return failed_request(ctx, "Error fetching the agent's callers", answer.error());
   if (ctx.is_json()) {
@@ -147,8 +147,7 @@ int show_callers(command_context& ctx) {
     return 0;
   }
   rows lines{{"Origin", "Accessor ID", "Load", "Reads/s", "Writes/s", "Bytes/s", "Shed/s"}};
-  for (const auto& element : elements(answer->body)) {
-    const auto caller = element.is_object() ? element.get_object() : json::object();
+  for (const auto& caller : answer->value) {
     const auto figure = [&](std::string_view name, int decimals) {
       const auto* value = caller.if_contains(name);
       return fmt::format("{:.{}f}", value && value->is_number() ? value->to_number<double>() : 0,
@@ -175,7 +174,7 @@ int report_utilization(command_context& ctx) {
       .add("y", &is_sure, "Accepted for compatibility; has no effect.");
   if (const auto done = ctx.parse())
     return *done;
-  const auto answer = ctx.client.expect("GET", "/v1/operator/utilization");
+  const auto answer = ctx.client.expect<json_object>("GET", "/v1/operator/utilization");
   if (!answer)
     return failed_request(ctx, "Error generating utilization report", answer.error());
   ctx.out(answer->body);

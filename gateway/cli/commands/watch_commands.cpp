@@ -9,6 +9,7 @@
 #include "gateway/cli/api_client.hpp"
 #include "gateway/cli/command_context.hpp"
 #include "gateway/cli/json_text.hpp"
+#include "gateway/cli/response_check.hpp"
 #include "gateway/cli/user_program.hpp"
 #include "messages/go_compat/go_quote.hpp"
 #include "messages/lookup/sources.hpp"
@@ -134,7 +135,14 @@ int follow_news(api_client& client, const watch_plan& plan, const std::vector<st
   attention minding{.descriptors = {signals.descriptor()}};
   client.mind(&minding);
   for (watch_core core(plan); !minding.is_called();) {
-    const auto answer = client.request("GET", core.target());
+    auto answer = client.request("GET", core.target());
+    if (answer && answer->status == 200) {
+      if (const auto parsed = parse_response("GET", core.target(), answer->body); !parsed)
+        answer = unreadable_response("GET", core.target(), parsed.error().detail);
+      // With a handler it is retried, like any other error.
+      if (!answer && child.empty())
+        return failed_request(with, "Error querying Consul agent", answer.error());
+    }
     if (!answer && minding.is_called())
       break;
     const auto step = core.on_answer(answer_of(answer));

@@ -8,13 +8,25 @@
 
 #include "gateway/cli/conversation.hpp"
 #include "gateway/cli/json_text.hpp"
-#include "gateway/xds/bootstrap/bootstrap_config.hpp"
+#include "gateway/cli/response.hpp"
+#include "gateway/cli/response_check.hpp"
 
 namespace troupe::gateway::cli {
 
 namespace {
 
 using route_table = std::map<std::string, boost::json::object>;
+
+// What is read of /config_dump, /clusters and /certs.
+constexpr std::string_view admin_example = R"({
+  "configs": [{"bootstrap": {"node": {"id": ""}}, "dynamic_route_configs": [{"route_config": {}}],
+    "dynamic_active_clusters": [{"cluster": {"name": ""}}],
+    "dynamic_listeners": [{"error_state": {"details": ""}, "active_state": {"listener":
+      {"name": "", "traffic_direction": "", "address": {}, "filter_chains": [{}]}}}]}],
+  "cluster_statuses": [{"name": "", "host_statuses": [{"health_status":
+    {"eds_health_status": "", "failed_outlier_check": true, "failed_active_health_check": true}}]}],
+  "certificates": [{"cert_chain": [{"valid_from": "", "expiration_time": ""}],
+    "ca_cert": [{"valid_from": "", "expiration_time": ""}]}]})";
 
 messages::result<std::string> admin_text(const std::string& endpoint, const char* path) {
   attention limit;
@@ -33,10 +45,10 @@ messages::result<boost::json::object> admin_object(const std::string& endpoint, 
   const auto text = admin_text(endpoint, path);
   if (!text)
     return text.error();
-  auto parsed = xds::parse_bootstrap_json(*text);
-  if (parsed && parsed->is_object())
-    return std::move(parsed->as_object());
-  return messages::failure{messages::errc::io, fmt::format("{} is not a JSON object", path)};
+  auto parsed = parse_object(*text, admin_example);
+  if (!parsed)
+    return unreadable_response("GET", path, parsed.error().detail);
+  return parsed;
 }
 
 // Filters and routes name their clusters at several depths.

@@ -17,8 +17,8 @@ namespace {
 
 // Empty if the token cannot read it, or it does not exist.
 boost::json::object peering_or_empty(const api_client& client, const std::string& peer) {
-  const auto answer = client.expect("GET", "/v1/peering/" + escape(peer, false));
-  return answer ? object_of(answer->body) : boost::json::object();
+  const auto answer = client.expect<json_object>("GET", "/v1/peering/" + escape(peer, false));
+  return answer ? answer->value : boost::json::object();
 }
 
 // `served` is a sidecar's ProxyConfig or a TerminatedService.
@@ -74,12 +74,12 @@ void explain_missing_gateways(const api_client& client, const messages::ProxyTar
                               diagnosis& to) {
   const auto& peer = target.peer().peer();
   const auto& service = target.service();
-  const auto listed = client.expect("GET", "/v1/catalog/services", {{"peer", peer}});
+  const auto listed = client.expect<json_object>("GET", "/v1/catalog/services", {{"peer", peer}});
   if (!listed)
     return to.skip("The imports from peer " + peer + ": " + excerpt(listed.error().detail),
                    "Run this again when the servers respond.");
   std::vector<std::string> imports;
-  for (const auto& each : object_of(listed->body))
+  for (const auto& each : listed->value)
     imports.emplace_back(each.key());
   const auto is_gateway = [](const auto& name) { return name.ends_with("-sidecar-proxy"); };
   const bool has_gateway = std::ranges::any_of(imports, is_gateway);
@@ -117,12 +117,12 @@ void check_intention_peers(const api_client& client, const messages::ProxyConfig
 
 void check_peering_state(const api_client& client, const std::string& peer, diagnosis& to) {
   const auto answer =
-      client.expect("GET", "/v1/peering/" + escape(peer, false), {}, {}, {200, 404});
+      client.expect<json_object>("GET", "/v1/peering/" + escape(peer, false), {}, {}, {200, 404});
   // A proxy's own token rarely has peering:read, so this must not spoil the result.
   if (!answer)
     return to.note(fmt::format("Not checked: whether the imports from peer {} are current: {}",
                                peer, excerpt(answer.error().detail)));
-  const auto peering = object_of(answer->body);
+  const auto& peering = answer->value;
   const auto state = text_at(peering, "State");
   const auto status = object_at(peering, "StreamStatus");
   const auto problem = excerpt(text_at(status, "Problem"));

@@ -143,10 +143,11 @@ void check_without_stream(const messages::ProxyConfig& config, bool may_dial, di
 
 // The agent has this check only while there is a problem.
 void check_ports(const api_client& client, const std::string& id, diagnosis& to) {
-  const auto answer = client.expect("GET", "/v1/agent/checks", {{"filter", "Type == proxy"}});
+  const auto answer =
+      client.quiet().expect<json_object>("GET", "/v1/agent/checks", {{"filter", "Type == proxy"}});
   if (!answer)
     return to.skip("Port conflicts: " + excerpt(answer.error().detail), "Run this again.");
-  const auto problem = text_at(object_at(object_of(answer->body), "_proxy:" + id), "Notes");
+  const auto problem = text_at(object_at(answer->value, "_proxy:" + id), "Notes");
   if (!problem.empty())
     to.fail(
         "The agent marks the proxy critical: " + excerpt(problem),
@@ -196,6 +197,8 @@ messages::result<messages::ProxyConfig> config_without_keys(
   messages::ProxyConfig config;
   if (const auto read = messages::from_json(answer->body, config, {.ignore_unknown = true}); !read)
     return read.error();
+  if (!config.has_service())
+    return messages::failure{messages::errc::io, "the response is not a proxy configuration"};
   config.mutable_leaf()->clear_private_key_pem();
   config.clear_api_gateway();
   for (auto& each : *config.mutable_terminated())
@@ -215,11 +218,11 @@ messages::result<messages::ProxyConfig> read_proxy_config(const api_client& clie
 messages::result<messages::ProxyConfig> compute_proxy_config(const api_client& client,
                                                              const std::string& node,
                                                              const std::string& proxy_id) {
-  const auto answer = client.expect("GET", "/v1/catalog/node-services/" + escape(node, false),
-                                    {{"merge-central-config", ""}});
+  const auto answer = client.expect<json_object>(
+      "GET", "/v1/catalog/node-services/" + escape(node, false), {{"merge-central-config", ""}});
   if (!answer)
     return answer.error();
-  for (const auto& record : objects_in(object_of(answer->body), "Services")) {
+  for (const auto& record : objects_in(answer->value, "Services")) {
     if (text_at(record, "ID") != proxy_id)
       continue;
     if (text_at(record, "Kind") != "connect-proxy")
@@ -240,17 +243,15 @@ void check_proxy(const api_client& client, const messages::ProxyConfig& config, 
   check_origin(config, to);
   // An agent without a gRPC listener may not have the route.
   const auto answer =
-      client.expect("GET", "/v1/agent/connect/xds", {{"proxy", id}}, {}, {200, 404});
-  const auto streams = elements(answer ? answer->body : "");
+      client.expect<object_list>("GET", "/v1/agent/connect/xds", {{"proxy", id}}, {}, {200, 404});
+  const auto streams = answer ? answer->value : object_list();
   if (!answer)
     to.skip("The proxy's xDS stream: " + excerpt(answer.error().detail),
             "Use a token with service:read on the proxy and its service.");
   else if (streams.empty())
     check_without_stream(config, !client.runs_in_agent(), to);
-  for (const auto& stream : streams) {
-    if (stream.is_object())
-      check_stream(config, stream.as_object(), to);
-  }
+  for (const auto& stream : streams)
+    check_stream(config, stream, to);
   check_leaf(config, to);
   check_intention_peers(client, config, to);
   for (const auto& each : config.terminated()) {

@@ -93,11 +93,10 @@ const char* sidecar_remedy(sidecar_fault fault) {
   }
 }
 
-bool is_not_critical(const boost::json::value& instance) {
-  return instance.is_object() &&
-         std::ranges::none_of(objects_in(instance.as_object(), "Checks"), [](const auto& check) {
-           return text_at(check, "Status") == "critical";
-         });
+bool is_not_critical(const json_object& instance) {
+  return std::ranges::none_of(objects_in(instance, "Checks"), [](const auto& check) {
+    return text_at(check, "Status") == "critical";
+  });
 }
 
 class upstream_checker {
@@ -137,15 +136,13 @@ class upstream_checker {
                              ? config_.service().service()
                              : proxy.destination_service_name();
     const auto pair = source + " => " + destination;
-    const auto answer =
-        client_.expect("GET", "/v1/connect/intentions/check",
-                       {{"source", source}, {"destination", destination}, {"explain", ""}});
-    messages::IntentionCheck checked;
-    const auto read = answer ? messages::from_json(answer->body, checked, {.ignore_unknown = true})
-                             : answer.error();
-    if (!read)
-      return to_.skip("The intentions for " + pair + ": " + excerpt(read.error().detail),
+    const auto answer = client_.expect<messages::IntentionCheck>(
+        "GET", "/v1/connect/intentions/check",
+        {{"source", source}, {"destination", destination}, {"explain", ""}});
+    if (!answer)
+      return to_.skip("The intentions for " + pair + ": " + excerpt(answer.error().detail),
                       "Use a token with intention:read on " + destination + ".");
+    const auto& checked = answer->value;
     const auto remedy =
         fmt::format("To allow it: `intention create -allow -replace {} {}`.", source, destination);
     if (checked.intentions().empty()) {
@@ -278,11 +275,12 @@ class upstream_checker {
     if (sidecars.empty())
       return 0;
     const auto answer =
-        client_.expect("GET", "/v1/health/connect/" + escape(target.service(), false),
-                       {{"dc", target.datacenter()}, {"merge-central-config", ""}});
+        client_.expect<object_list>("GET", "/v1/health/connect/" + escape(target.service(), false),
+                                    {{"dc", target.datacenter()}, {"merge-central-config", ""}});
+    if (!answer)
+      return 0;
     int found = 0;
-    for (const auto& each : elements(answer ? answer->body : "")) {
-      const auto instance = each.is_object() ? each.as_object() : boost::json::object();
+    for (const auto& instance : answer->value) {
       const auto service = object_at(instance, "Service");
       auto address = text_at(service, "Address");
       if (address.empty())
@@ -300,19 +298,19 @@ class upstream_checker {
     return found;
   }
 
-  messages::result<std::vector<boost::json::value>> instances(
-      const char* view, const messages::ProxyTarget& target, const std::string& filter = {}) const {
+  messages::result<object_list> instances(const char* view, const messages::ProxyTarget& target,
+                                          const std::string& filter = {}) const {
     api_client::parameters query{{"dc", target.datacenter()}};
     if (target.has_peer())
       query = {{"peer", target.peer().peer()}};
     if (!filter.empty())
       query.emplace_back("filter", filter);
-    const auto answer = client_.expect(
+    const auto answer = client_.expect<object_list>(
         "GET", fmt::format("/v1/health/{}/{}", view, escape(target.service(), false)),
         std::move(query));
     if (!answer)
       return answer.error();
-    return elements(answer->body);
+    return answer->value;
   }
 
   void explain_outage(const messages::ProxyTarget& target, const messages::ChainTarget& chain) {
@@ -355,13 +353,11 @@ class upstream_checker {
           "service:read and node:read.");
   }
 
-  void report_failing_checks(const std::string& label,
-                             const std::vector<boost::json::value>& found) {
+  void report_failing_checks(const std::string& label, const object_list& found) {
     to_.fail(fmt::format("{} has no healthy instance, of {}", label, found.size()),
              "Make these checks pass:");
     for (std::size_t i = 0; i < found.size() && i < instances_examined; ++i) {
-      const auto instance = found[i].is_object() ? found[i].as_object() : boost::json::object();
-      for (const auto& check : objects_in(instance, "Checks")) {
+      for (const auto& check : objects_in(found[i], "Checks")) {
         if (text_at(check, "Status") == "passing")
           continue;
         const auto output = text_at(check, "Output");

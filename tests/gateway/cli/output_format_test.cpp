@@ -74,19 +74,21 @@ TEST_F(output_format_test, has_what_the_table_would_have) {
 }
 
 TEST_F(output_format_test, is_json_alone) {
-  for (const std::vector<std::string>& words : {std::vector<std::string>{"keyring", "-list"},
-                                                {"catalog", "datacenters"},
-                                                {"maint"},
-                                                {"catalog", "nodes"},
-                                                {"catalog", "services"},
-                                                {"info"},
-                                                {"timeline"},
-                                                {"operator", "usage", "instances"},
-                                                {"operator", "autopilot", "get-config"}}) {
-    const auto seen = as_json(words, "{}");
-    EXPECT_EQ(seen.out, "{}\n") << words.front() << ' ' << words.back();
+  const auto check = [this](const lines& words, const std::string& body, const std::string& shown) {
+    const auto seen = as_json(words, body);
+    EXPECT_EQ(seen.out, shown + "\n") << words.front() << ' ' << words.back();
     EXPECT_EQ(seen.err, "") << words.front();
-  }
+  };
+  check({"keyring", "-list"}, "[]", "[]");
+  check({"catalog", "datacenters"}, "[]", "[]");
+  check({"maint"}, "{}", "{}");
+  check({"catalog", "nodes"}, "[]", "[]");
+  check({"catalog", "services"}, "{}", "{}");
+  check({"info"}, R"({"Stats":{}})", "{}");
+  check({"timeline"}, "[]", "[]");
+  check({"operator", "usage", "instances"}, R"({"Index":1})", "{\n    \"Index\": 1\n}");
+  check({"operator", "autopilot", "get-config"}, R"({"MinQuorum":1})",
+        "{\n    \"MinQuorum\": 1\n}");
 }
 
 TEST_F(output_format_test, knows_two) {

@@ -83,6 +83,7 @@ class played_agent {
     const auto answer = note(request);
     http::response<http::string_body> response(static_cast<http::status>(answer.status), 11);
     response.body() = answer.body;
+    response.set("X-Consul-Index", "1");
     if (!answer.location.empty())
       response.set(http::field::location, answer.location);
     response.prepare_payload();

@@ -58,15 +58,18 @@ TEST_F(config_command, reads_and_lists) {
   agent_.answers({200, R"({"Kind":"service-resolver","Name":"web"})"});
   EXPECT_EQ(run({"config", "read", "-kind=service-resolver", "-name=web"}).out,
             "{\n    \"Kind\": \"service-resolver\",\n    \"Name\": \"web\"\n}\n");
-  agent_.answers({200, R"([{"Name":"a"},7,{"Name":"b"}])"});
+  agent_.answers({200, R"([{"Name":"a"},{"Name":"b"}])"});
   EXPECT_EQ(run({"config", "list", "-kind=service-resolver", "-filter=Name != c"}).out, "a\nb\n");
   EXPECT_EQ(asked(), (lines{"GET /v1/config/service-resolver/web",
                             "GET /v1/config/service-resolver?filter=Name%20%21%3D%20c"}));
+  agent_.answers({200, R"([{"Name":"a"},7,{"Name":"b"}])"});
+  EXPECT_EQ(run({"config", "list", "-kind=service-resolver"}).exit_code, 1);
   EXPECT_EQ(run({"config", "read", "-kind=a"}).err, "Must specify the -name parameter\n");
   EXPECT_EQ(run({"config", "list"}).err, "Must specify the -kind parameter\n");
 }
 
 TEST_F(config_command, deletes_by_name_or_by_file) {
+  agent_.answers({200, "{}"});
   agent_.answers({200, "{}"});
   EXPECT_EQ(run({"config", "delete", "-kind=service-resolver", "-name=web"}).out,
             "Config entry deleted: service-resolver/web\n");
@@ -81,6 +84,8 @@ TEST_F(config_command, deletes_by_name_or_by_file) {
 TEST_F(config_command, services_export_adds_to_what_is_exported) {
   agent_.answers({404, "Config entry not found"});
   agent_.answers({200, "true"});
+  agent_.answers({200, "[]"});
+  agent_.answers({200, "{}"});
   EXPECT_EQ(run({"services", "export", "-name=web", "-consumer-peers=east,west"}).out,
             "Exported service \"web\" to east, west\n");
   agent_.answers({200, R"({"Kind":"exported-services","Name":"default","ModifyIndex":9})"});

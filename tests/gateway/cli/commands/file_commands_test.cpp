@@ -135,6 +135,8 @@ TEST_F(kv_file, must_be_a_file) {
 }
 
 TEST_F(kv_file, imports_what_people_made_of_an_export) {
+  for (int i = 0; i < 3; ++i)
+    agent_.answers({200, "true"});
   const auto seen = run_words({"kv", "import", "-prefix=x/",
                                "@" + file("a",
                                           "\xef\xbb\xbf"
@@ -167,9 +169,10 @@ TEST_F(kv_file, writes_nothing_of_data_that_is_not_sound) {
 }
 
 TEST_F(kv_file, imports_odd_keys_by_transactions_and_names_what_is_refused) {
-  agent_.answers({});
+  agent_.answers({200, R"({"Results":[]})"});
   agent_.answers({400, "no space"});
   agent_.answers({400, "never"});
+  agent_.answers({200, "true"});
   const auto seen = run_words({"kv", "import", R"([{"key": "a//b", "value": "MQ=="},
                                                    {"key": " c", "value": "MQ=="},
                                                    {"key": "d", "value": "MQ=="}])"});

@@ -105,11 +105,11 @@ TEST_F(raft_list_peers, says_what_failed) {
             "500 (No cluster leader)\n");
 }
 
-TEST_F(raft_list_peers, bears_an_answer_of_another_form) {
+TEST_F(raft_list_peers, refuses_a_response_of_another_form) {
   agent_.answers({200, R"({"Servers":[7,{"LastIndex":-1}]})"});
-  EXPECT_EQ(operate({"raft", "list-peers"}).exit_code, 0);
+  EXPECT_EQ(operate({"raft", "list-peers"}).exit_code, 1);
   agent_.answers({200, "[]"});
-  EXPECT_EQ(operate({"raft", "list-peers"}).exit_code, 0);
+  EXPECT_EQ(operate({"raft", "list-peers"}).exit_code, 1);
 }
 
 class raft_remove_peer : public operator_test {};

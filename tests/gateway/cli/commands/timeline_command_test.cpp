@@ -47,6 +47,7 @@ TEST_F(timeline_command, shows_when_how_long_ago_what_and_why) {
 }
 
 TEST_F(timeline_command, asks_for_what_is_wanted) {
+  agent_.answers({200, "[]"});
   EXPECT_EQ(run({"timeline", "-since=2h", "-kind=check", "-kind=member", "-node=n1", "-service=web",
                  "-check=c"})
                 .err,
@@ -72,8 +73,8 @@ TEST_F(timeline_command, follows_what_comes_after_what_it_has_shown) {
 }
 
 TEST_F(timeline_command, gives_programs_the_agents_json) {
-  agent_.answers({200, "[\n    {}\n]"});
-  EXPECT_EQ(run({"timeline", "-format=json"}).out, "[\n    {}\n]\n");
+  agent_.answers({200, "[\n    {\n        \"Index\": 7\n    }\n]"});
+  EXPECT_EQ(run({"timeline", "-format=json"}).out, "[\n    {\n        \"Index\": 7\n    }\n]\n");
   agent_.answers({200, "[" + told_entry("2027-01-15T08:00:00Z", elected) + "]"});
   EXPECT_THAT(run({"timeline", "-format=json", "-follow"}).out,
               MatchesRegex(R"(\{"Index":7,.*"Time":"2027-01-15T08:00:00Z".*"Now":"n2".*\})"
