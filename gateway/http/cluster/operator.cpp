@@ -1,6 +1,7 @@
 #include "gateway/http/cluster/operator.hpp"
 
 #include <algorithm>
+#include <chrono>
 
 #include "gateway/http/read_options.hpp"
 #include "messages/command.pb.h"
@@ -133,7 +134,13 @@ result<m::Propose> autopilot_configure::parse(api_request& http) {
     return request;
   auto& set = *request->mutable_command()->mutable_autopilot();
   // What the body leaves out is Consul's default, as for its clients.
-  if (auto read = m::from_json(http.body, *set.mutable_configuration()); !read)
+  auto& wanted = *set.mutable_configuration();
+  wanted.set_cleanup_dead_servers(true);
+  wanted.set_last_contact_threshold(
+      std::chrono::nanoseconds(std::chrono::milliseconds(200)).count());
+  wanted.set_max_trailing_logs(250);
+  wanted.set_server_stabilization_time(std::chrono::nanoseconds(std::chrono::seconds(10)).count());
+  if (auto read = m::from_json(http.body, wanted); !read)
     return failure{errc::bad_request, "Error parsing autopilot config: " + read.error().detail};
   if (http.has("cas")) {
     const auto index = parse_uint(http.value("cas"));
