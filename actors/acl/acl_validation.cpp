@@ -131,7 +131,7 @@ result<void> settle_expiration(messages::AclToken& token, std::int64_t now_ns) {
 result<void> settle_token(messages::AclTokenSet& set, const std::function<std::string()>& new_id,
                           std::int64_t now_ns) {
   auto& token = *set.mutable_token();
-  if (!token.auth_method().empty() && !set.by_login())
+  if (set.create() && !token.auth_method().empty() && !set.by_login())
     return acl_refusal("AuthMethod field is disallowed outside of login");
   if (auto good = check_link_count(token.policies_size() + token.roles_size(), "token",
                                    "policies and roles");
@@ -140,7 +140,8 @@ result<void> settle_token(messages::AclTokenSet& set, const std::function<std::s
   if (auto good = check_identities(token, "token"); !good)
     return good;
   if (!set.create()) {
-    token.clear_expiration_ttl();
+    if (token.expiration_ttl() != 0)
+      return acl_refusal("Cannot change expiration time of " + token.accessor_id());
     return {};
   }
   if (token.accessor_id().empty())
@@ -225,7 +226,7 @@ result<void> settle_binding_rule(messages::AclBindingRuleSet& set,
                                  const std::function<std::string()>& new_id) {
   auto& rule = *set.mutable_rule();
   const std::string wrong = "Invalid Binding Rule: ";
-  if (rule.auth_method().empty())
+  if (set.create() && rule.auth_method().empty())
     return acl_refusal(wrong + "no AuthMethod is set");
   if (rule.bind_name().empty())
     return acl_refusal(wrong + "no BindName is set");

@@ -9,6 +9,7 @@
 #include "actors/rpc/stored_rows.hpp"
 #include "messages/command.pb.h"
 #include "storage/acl/read_acl.hpp"
+#include "storage/acl/tables.hpp"
 
 namespace troupe::actors {
 
@@ -33,6 +34,36 @@ bool is_for_all_datacenters(const messages::AclWrite& write, access_control& fac
     default:
       return false;
   }
+}
+
+// An update may repeat the auth method of a token, and omit that of a binding rule. Apply reports a
+// missing row.
+m::result<void> check_against_state(m::AclWrite& write, const access_control& rules) {
+  if (const auto& set = write.token_set(); !set.create() && !set.token().auth_method().empty()) {
+    const auto changes = read_state(rules, [&](const auto& txn) {
+      const auto stored = storage::find_acl_token(txn, set.token().accessor_id());
+      return stored && stored->auth_method() != set.token().auth_method();
+    });
+    if (!changes)
+      return changes.error();
+    if (*changes)
+      return m::failure{m::errc::failed,
+                        "Cannot change AuthMethod of " + set.token().accessor_id()};
+  }
+  if (!write.has_binding_rule_set())
+    return {};
+  auto& rule = *write.mutable_binding_rule_set()->mutable_rule();
+  if (rule.auth_method().empty()) {
+    const auto method = read_state(rules, [&](const auto& txn) {
+      using table = storage::acl_binding_rule_table;
+      const auto stored = txn.template get<table>(table::key(rule.id()));
+      return stored ? stored->auth_method() : std::string();
+    });
+    if (!method)
+      return method.error();
+    rule.set_auth_method(*method);
+  }
+  return router::validate_binding_rule(rule, rules);
 }
 
 }  // namespace
@@ -82,13 +113,12 @@ bool command_rule<m::AclWrite>::is_for_the_primary(const m::AclWrite& command,
 }
 
 bool command_rule<m::AclWrite>::route(m::Propose& request, router::router_state& router) {
-  const auto& write = request.command().acl();
+  auto& write = *request.mutable_command()->mutable_acl();
   if (write.has_auth_method_set() || write.has_auth_method_delete())
     return router::route_auth_method_write(request, router);
-  if (!write.has_binding_rule_set() || !router.needs().access)
+  if (!router.needs().access || router.needs().access->state() == nullptr)
     return false;
-  const auto valid =
-      router::validate_binding_rule(write.binding_rule_set().rule(), *router.needs().access);
+  const auto valid = check_against_state(write, *router.needs().access);
   if (!valid)
     router.fail(valid.error());
   return !valid;
