@@ -30,7 +30,7 @@ void clear_peer_fields(messages::NodeService& service) {
 }
 
 void clear_unset_weights(messages::NodeService& service) {
-  if (service.weights().passing() == 0 && service.weights().warning() == 0)
+  if (service.weights().passing() == 0)
     service.clear_weights();
 }
 
