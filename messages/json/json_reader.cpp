@@ -14,6 +14,7 @@
 #include "messages/go_compat/go_quote.hpp"
 #include "messages/go_compat/go_time.hpp"
 #include "messages/hcl/field_names.hpp"
+#include "messages/json/extra_keys.hpp"
 #include "messages/json/json_scanner.hpp"
 #include "messages/text/base64.hpp"
 
@@ -109,7 +110,8 @@ std::optional<double> parse_double(std::string_view value) {
 
 class reader {
  public:
-  reader(std::string_view text, json_read_options options) : text_(text), options_(options) {}
+  reader(std::string_view text, json_read_options options, ignored_keys* ignored)
+      : text_(text), options_(options), ignored_(ignored) {}
 
   void root(Message& into, const message_plan& plan);
   result<void> outcome() const { return error_ ? result<void>{*error_} : result<void>{}; }
@@ -142,7 +144,7 @@ class reader {
   // -- containers --------------------------------------------------------
 
   void object(Message& into, const message_plan& plan);
-  const field_plan* find(const message_plan& plan, std::string_view name);
+  const field_plan* find(const Message& of, const message_plan& plan, std::string_view name);
   void unknown_member(const Message& of, const std::string& name);
   void member(Message& into, const field_plan& plan);
   void list(Message& into, const field_plan& plan);
@@ -182,6 +184,7 @@ class reader {
   const std::string_view text_;
   std::size_t at_ = 0;
   const json_read_options options_;
+  ignored_keys* const ignored_;
   position position_;
   std::optional<failure> error_;
   std::string unquoted_;  // scratch of bytes()
@@ -236,12 +239,12 @@ void reader::root(Message& into, const message_plan& plan) {
   }
 }
 
-const field_plan* reader::find(const message_plan& plan, std::string_view name) {
+const field_plan* reader::find(const Message& of, const message_plan& plan, std::string_view name) {
   folded_.clear();
   for (const char c : name)
     folded_ += c >= 'A' && c <= 'Z' ? static_cast<char>(c - 'A' + 'a') : c;
   const auto* found = plan.find(folded_);
-  if (found != nullptr || !options_.snake_case)
+  if (found != nullptr || (!options_.snake_case && !accepts_snake_case(*of.GetDescriptor())))
     return found;
   std::erase(folded_, '_');
   return plan.find(folded_);
@@ -253,7 +256,7 @@ void reader::object(Message& into, const message_plan& plan) {
   std::string name;
   each_member([&](std::string_view quoted_name) {
     unquote(quoted_name, name);
-    const auto* field = find(plan, name);
+    const auto* field = find(into, plan, name);
     if (field == nullptr)
       return options_.ignore_unknown ? skip() : unknown_member(into, name);
     // A struct that Go decodes by hand through a nameless one shows the struct around it.
@@ -273,18 +276,27 @@ void reader::object(Message& into, const message_plan& plan) {
 
 void reader::unknown_member(const Message& of, const std::string& name) {
   const auto given = take();
-  if (!hcl::is_tenancy_key(*of.GetDescriptor(), name))
+  std::string text(is_null(given) ? std::string_view() : given);
+  if (starts_text(given))
+    unquote(given, text);
+  const auto treatment = classify_extra_key(*of.GetDescriptor(), name);
+  if (treatment == extra_key::unknown)
     return fail("json: unknown field " + go_quote(name));
-  std::string tenancy(given);
-  if (given.starts_with('"'))
-    unquote(given, tenancy);
-  if (given != "null" && !hcl::is_default_tenancy(tenancy))
-    fail(name + " " + hcl::tenancy_error);
+  if (treatment == extra_key::tenancy && !hcl::is_default_tenancy(text))
+    return fail(name + " " + hcl::tenancy_error);
+  if (treatment == extra_key::only_empty && !text.empty())
+    return fail(name + " is not supported in this request and must be empty");
+  if (treatment == extra_key::ignored && !text.empty() && ignored_ != nullptr)
+    ignored_->push_back(position_.is_root() ? name
+                                            : std::string(position_.path.back()) + "." + name);
 }
 
 void reader::member(Message& into, const field_plan& plan) {
-  if (next_is_null())
+  if (next_is_null()) {
+    if (plan.field->is_repeated())
+      into.GetReflection()->ClearField(&into, plan.field);
     return skip();
+  }
   if (plan.map_value)
     map(into, plan);
   else if (plan.repeated)
@@ -597,8 +609,8 @@ void reader::any_value(Value& into) {
 }  // namespace
 
 result<void> read_message(std::string_view value, Message& into, const message_plan& plan,
-                          json_read_options options) {
-  reader reading{value, options};
+                          json_read_options options, ignored_keys* ignored) {
+  reader reading{value, options, ignored};
   reading.root(into, plan);
   return reading.outcome();
 }

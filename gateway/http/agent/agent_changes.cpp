@@ -1,6 +1,7 @@
 #include <algorithm>
 
 #include "gateway/http/agent/agent.hpp"
+#include "gateway/http/ignored_keys.hpp"
 #include "messages/go_compat/go_quote.hpp"
 #include "messages/hcl/hcl.hpp"
 #include "messages/json/json_scanner.hpp"
@@ -74,14 +75,25 @@ result<void> refuse_null_meta(std::string_view body,
   return {};
 }
 
+// Not in the registry, where an upgrade would change the services that are already registered.
+void fill_upstream_types(m::ServiceDefinition& service) {
+  for (int i = 0; i < service.proxy().upstreams_size(); ++i) {
+    if (service.proxy().upstreams(i).destination_type().empty())
+      service.mutable_proxy()->mutable_upstreams(i)->set_destination_type("service");
+  }
+  if (service.connect().has_sidecar_service())
+    fill_upstream_types(*service.mutable_connect()->mutable_sidecar_service());
+}
+
 }  // namespace
 
 result<m::RegisterService> agent_service_register::parse(api_request& http) {
   m::RegisterService request;
   if (auto refused = refuse_enterprise(http); !refused)
     return refused.error();
-  if (auto bad = decode_body(http, *request.mutable_service(), as_sent_to_agents); !bad)
+  if (auto bad = decode_body_and_warn(http, *request.mutable_service(), as_sent_to_agents); !bad)
     return bad.error();
+  fill_upstream_types(*request.mutable_service());
   *request.mutable_context() = caller_of(http);
   const auto replace = parse_switch(http, "replace-existing-checks");
   if (!replace)

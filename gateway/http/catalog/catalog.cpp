@@ -5,6 +5,7 @@
 #include <string_view>
 
 #include "gateway/http/catalog/peer_reads.hpp"
+#include "gateway/http/ignored_keys.hpp"
 #include "gateway/http/streams/list_changes.hpp"
 #include "messages/catalog/service_ports.hpp"
 #include "messages/catalog/session_checks.hpp"
@@ -68,7 +69,7 @@ result<m::ServiceSelection> parse_service_selection(const api_request& http,
 
 result<m::Propose> catalog_register::parse(api_request& http) {
   m::RegisterRequest body;
-  if (auto bad = decode_body(http, body); !bad)
+  if (auto bad = decode_body_and_warn(http, body); !bad)
     return bad.error();
   // Here and not on the servers, so that agents still sync the registrations that they have.
   if (auto why = m::extensions::validate_registered(body.service()); !why.empty())
@@ -92,7 +93,7 @@ api_response catalog_register::render(m::CommandResult& answer, const api_reques
 
 result<m::Propose> catalog_deregister::parse(api_request& http) {
   m::DeregisterRequest body;
-  if (auto bad = decode_body(http, body); !bad)
+  if (auto bad = decode_body_and_warn(http, body); !bad)
     return bad.error();
   auto propose = propose_to(http, body.datacenter());
   if (propose)

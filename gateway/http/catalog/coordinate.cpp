@@ -2,6 +2,8 @@
 
 #include <algorithm>
 
+#include "gateway/http/ignored_keys.hpp"
+
 namespace troupe::gateway {
 
 using m::result;
@@ -62,7 +64,7 @@ api_response coordinate_node::render(m::Coordinates& answer, const api_request& 
 
 result<m::UpdateCoordinate> coordinate_update::parse(api_request& http) {
   m::CoordinateUpdateBody body;
-  if (auto bad = decode_body(http, body); !bad)
+  if (auto bad = decode_body_and_warn(http, body); !bad)
     return bad.error();
   m::UpdateCoordinate update;
   *update.mutable_context() = context_of(http);

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "gateway/http/ignored_keys.hpp"
 #include "messages/catalog/service_ports.hpp"
 #include "messages/command.pb.h"
 #include "messages/go_compat/go_quote.hpp"
@@ -54,8 +55,10 @@ result<m::TxnOps> decode_ops(const api_request& http) {
                     " into Go value of type api.TxnOps");
   const std::string wrapped = "{\"Ops\":" + std::string(*value) + "}";
   const auto& plan = m::json::plan_of(*m::TxnOps::descriptor());
-  if (auto read = m::json::read_message(wrapped, ops, plan, {}); !read)
+  m::json::ignored_keys ignored;
+  if (auto read = m::json::read_message(wrapped, ops, plan, {}, &ignored); !read)
     return bad_body(read.error().detail);
+  warn_of_ignored_keys(http, ignored);
   return ops;
 }
 
