@@ -103,8 +103,8 @@ Struct debug_config(const agent_config& config, const std::string& id) {
   Struct out;
   const auto values = effective_settings(config);
   for (const auto& row : setting_table()) {
-    for (const auto& path : words_of(values.contains(row.key) ? row.rules.debug() : ""))
-      show_at(out, path, as_consul_shows(row, values.at(row.key)));
+    if (!row.rules.debug().empty() && values.contains(row.key))
+      show_at(out, row.rules.debug(), as_consul_shows(row, values.at(row.key)));
   }
   show_at(out, "DevMode", config.dev);
   show_at(out, "NodeID", id);

@@ -2,7 +2,6 @@
 
 #include <algorithm>
 
-#include "deploy/agent/config/agent_addresses.hpp"
 #include "messages/ensure.hpp"
 #include "messages/go_compat/go_duration.hpp"
 
@@ -20,9 +19,7 @@ messages::Setting rules_within(const messages::Setting& block, const FieldDescri
     rules.set_inherits(block.inherits() + "." + field.name());
   const auto& own = field.options().GetExtension(messages::setting);
   rules.MergeFrom(own);
-  rules.clear_debug();
-  for (const auto& name : words_of(block.debug() == "-" ? "" : own.debug()))
-    rules.mutable_debug()->append(rules.debug().empty() ? "" : " ").append(block.debug() + name);
+  rules.set_debug(block.debug() == "-" || !own.has_debug() ? "" : block.debug() + own.debug());
   for (const auto& exception : block.field()) {
     if (exception.name() == field.name())
       rules.MergeFrom(exception);

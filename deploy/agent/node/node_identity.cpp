@@ -134,7 +134,10 @@ messages::Member lan_member(const agent_config& config, const std::string& id) {
     tags["port"] = std::to_string(config.ports.server);
     tags["raft_vsn"] = "3";
     tags[messages::feature_level_tag] = std::to_string(messages::log_vocabulary);
-    tags["wan_join_port"] = std::to_string(config.ports.serf_wan);
+    if (config.resolved_tls.internal.names_ca_files())
+      tags["use_tls"] = "1";
+    if (config.ports.serf_wan > 0)
+      tags["wan_join_port"] = std::to_string(config.ports.serf_wan);
     if (config.ports.grpc > 0)
       tags["grpc_port"] = std::to_string(config.ports.grpc);
     if (config.ports.grpc_tls > 0)
@@ -166,8 +169,7 @@ messages::Member wan_member(const agent_config& config, const std::string& id) {
   member.set_name(fmt::format("{}.{}", config.node_name, config.datacenter));
   member.set_addr(config.advertise_addr_wan);
   member.set_port(config.ports.serf_wan);
-  for (const char* lan_only :
-       {"bootstrap", "expect", "snapshot", "wan_join_port", messages::troupe_version_tag})
+  for (const char* lan_only : {"snapshot", "wan_join_port", messages::troupe_version_tag})
     member.mutable_tags()->erase(lan_only);
   return member;
 }
