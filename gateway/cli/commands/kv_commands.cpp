@@ -54,21 +54,6 @@ std::string key_of(const json::object& entry) {
   return exact.empty() ? text_at(entry, "Key") : exact;
 }
 
-std::string details_of(const json::object& entry, bool as_base64) {
-  const std::string session = text_at(entry, "Session");
-  const std::string end = text_at(entry, "ExpiresAt");
-  std::vector<std::vector<std::string>> rows = {{"CreateIndex", number_at(entry, "CreateIndex")},
-                                                {"Flags", number_at(entry, "Flags")},
-                                                {"Key", key_of(entry)},
-                                                {"LockIndex", number_at(entry, "LockIndex")},
-                                                {"ModifyIndex", number_at(entry, "ModifyIndex")},
-                                                {"Session", session.empty() ? "-" : session},
-                                                {"Value", value_of(entry, as_base64)}};
-  if (!end.empty())
-    rows.insert(rows.begin() + 1, {"ExpiresAt", end});
-  return table(rows, detail_gap);
-}
-
 struct get_options {
   bool base64 = false;
   bool detailed = false;
@@ -76,6 +61,22 @@ struct get_options {
   bool recurse = false;
   std::string separator = "/";
 };
+
+std::string details_of(const json::object& entry, const get_options& options) {
+  const std::string session = text_at(entry, "Session");
+  const std::string end = text_at(entry, "ExpiresAt");
+  std::vector<std::vector<std::string>> rows = {{"CreateIndex", number_at(entry, "CreateIndex")},
+                                                {"Flags", number_at(entry, "Flags")},
+                                                {"Key", key_of(entry)},
+                                                {"LockIndex", number_at(entry, "LockIndex")},
+                                                {"ModifyIndex", number_at(entry, "ModifyIndex")},
+                                                {"Session", session.empty() ? "-" : session}};
+  if (!options.keys)
+    rows.push_back({"Value", value_of(entry, options.base64)});
+  if (!end.empty())
+    rows.insert(rows.begin() + 1, {"ExpiresAt", end});
+  return table(rows, detail_gap);
+}
 
 int get_keys(const api_client& client, const kv_target& target, const get_options& options,
              const terminal& with) {
@@ -102,7 +103,7 @@ int get_tree(const api_client& client, const kv_target& target, const get_option
       with.out(key_of(entry) + ":" + value_of(entry, options.base64) + "\n");
       continue;
     }
-    with.out((first ? "" : "\n") + details_of(entry, options.base64));
+    with.out((first ? "" : "\n") + details_of(entry, options));
     first = false;
   }
   return 0;
@@ -117,8 +118,7 @@ int get_one(const api_client& client, const kv_target& target, const get_options
   if (found.empty())
     return wrong_usage(with, "No key exists at: " + target.key);
   const auto& entry = found.front();
-  with.out(options.detailed ? details_of(entry, options.base64)
-                            : value_of(entry, options.base64) + "\n");
+  with.out(options.detailed ? details_of(entry, options) : value_of(entry, options.base64) + "\n");
   return 0;
 }
 
@@ -143,7 +143,7 @@ int kv_get(command_context& ctx) {
   const auto target = find_kv_target(ctx.client, *key, how, ctx);
   if (!target)
     return failed_request(ctx, "Error querying Consul agent", target.error());
-  if (options.keys)
+  if (options.keys && !(options.recurse && options.detailed))
     return get_keys(ctx.client, *target, options, ctx);
   return options.recurse ? get_tree(ctx.client, *target, options, ctx)
                          : get_one(ctx.client, *target, options, ctx);
@@ -248,6 +248,8 @@ int kv_delete(command_context& ctx) {
     return wrong_usage(ctx, key.error().detail);
   if (cas && recurse)
     return wrong_usage(ctx, "Cannot specify both -cas and -recurse!");
+  if (!cas && modify_index != 0)
+    return wrong_usage(ctx, "Cannot specify -modify-index without -cas!");
   if (cas && modify_index == 0)
     return wrong_usage(ctx, "Must specify a -modify-index greater than 0 with -cas!");
   api_client::parameters query;

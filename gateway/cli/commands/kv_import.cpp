@@ -152,7 +152,8 @@ int write_all(const api_client& client, const std::vector<KvEntry>& entries,
 
 int kv_import(command_context& ctx) {
   std::string prefix;
-  ctx.flags.add("prefix", &prefix, "Prefix to prepend to every imported key.");
+  ctx.flags.add("prefix", &prefix,
+                "Prefix for every imported key. A missing final slash is added.");
   if (const auto done = ctx.parse())
     return *done;
   const auto& words = ctx.flags.rest();
@@ -169,6 +170,8 @@ int kv_import(command_context& ctx) {
   const auto entries = parse_entries(*text, ctx);
   if (!entries)
     return wrong_usage(ctx, fmt::format("Cannot unmarshal {}: {}", name, entries.error().detail));
+  if (!prefix.empty() && !prefix.ends_with('/'))
+    prefix += '/';
   return write_all(ctx.client, *entries, prefix, ctx);
 }
 
