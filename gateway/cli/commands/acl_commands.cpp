@@ -217,7 +217,7 @@ std::vector<command> acl_commands() {
       {"acl policy list", "List ACL policies", "[options]",
        "Lists all policies without their rules. Warnings about rules that are probably mistakes go "
        "to standard error.",
-       "$0 acl policy list", list_all<&all_policies, show_policy>},
+       "$0 acl policy list", list_all<&all_policies, show_listed_policy>},
       {"acl policy update", "Update an ACL policy", "[options]",
        "Updates a policy. Fields that are not specified keep their values.",
        "$0 acl policy update -name=reader -rules=@reader.hcl", update_policy},
@@ -232,7 +232,7 @@ std::vector<command> acl_commands() {
        read_named<false>},
       {"acl role list", "List ACL roles", "[options]",
        "Lists all roles with their policies and identities.", "$0 acl role list",
-       list_all<&all_roles, show_role>},
+       list_all<&all_roles, show_listed_role>},
       {"acl role update", "Update an ACL role", "[options]",
        "Updates a role. The specified policies and identities are added to the current ones unless "
        "-no-merge is set.",

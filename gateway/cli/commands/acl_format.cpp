@@ -1,6 +1,7 @@
 #include "gateway/cli/commands/acl_format.hpp"
 
 #include <algorithm>
+#include <initializer_list>
 #include <string_view>
 
 #include <fmt/format.h>
@@ -8,6 +9,8 @@
 #include "gateway/cli/json_text.hpp"
 #include "messages/acl/built_in.hpp"
 #include "messages/acl/rules.hpp"
+#include "messages/text/base64.hpp"
+#include "messages/text/hex.hpp"
 
 namespace troupe::gateway::cli {
 
@@ -17,9 +20,31 @@ namespace {
 
 constexpr std::size_t token_column = 18;
 constexpr std::size_t policy_column = 14;
+constexpr std::size_t method_column = 15;
 
 std::string line(std::string_view name, std::string_view value, std::size_t column) {
-  return fmt::format("{:<{}}{}\n", fmt::format("{}:", name), column, value);
+  return fmt::format("{:<{}}{}\n", fmt::format("{}: ", name), column, value);
+}
+
+// A field whose name ends with "?" is left out if it is empty.
+std::string field_lines(const json::object& row, std::initializer_list<std::string_view> names,
+                        std::size_t column = policy_column) {
+  std::string out;
+  for (const auto each : names) {
+    const auto name = each.substr(0, each.find('?'));
+    if (const auto value = text_at(row, name); !value.empty() || name == each)
+      out += line(name, value, column);
+  }
+  return out;
+}
+
+std::string meta_lines(const json::object& row, std::size_t column = policy_column) {
+  if (!row.contains("CreateIndex"))
+    return {};
+  const auto hash = messages::decode_base64(text_at(row, "Hash"));
+  return (hash && !hash->empty() ? line("Hash", messages::to_hex(*hash), column) : "") +
+         line("Create Index", number_at(row, "CreateIndex"), column) +
+         line("Modify Index", number_at(row, "ModifyIndex"), column);
 }
 
 // A title with its indented body; nothing if the body is empty.
@@ -100,19 +125,36 @@ std::string expanded_links(const json::object& holder, const std::vector<json::o
 }
 
 std::string token_fields(const json::object& token) {
-  std::string out;
-  if (const auto name = text_at(token, "Name"); !name.empty())
-    out += line("Name", name, token_column);
-  out += line("AccessorID", text_at(token, "AccessorID"), token_column);
-  out += line("SecretID", text_at(token, "SecretID"), token_column);
-  out += line("Description", text_at(token, "Description"), token_column);
+  auto out = field_lines(token, {"Name?", "AccessorID", "SecretID", "Description"}, token_column);
   out += line("Local", bool_at(token, "Local") ? "true" : "false", token_column);
   if (const auto method = text_at(token, "AuthMethod"); !method.empty())
     out += line("Auth Method", method, token_column);
   out += line("Create Time", text_at(token, "CreateTime"), token_column);
   if (const auto end = text_at(token, "ExpirationTime"); !end.empty())
     out += line("Expiration Time", end, token_column);
-  return out;
+  return out + meta_lines(token, token_column);
+}
+
+std::string policy_details(const json::object& policy) {
+  const auto datacenters = fmt::format("{}", fmt::join(strings_in(policy, "Datacenters"), ", "));
+  return field_lines(policy, {"Description"}) + line("Datacenters", datacenters, policy_column) +
+         meta_lines(policy);
+}
+
+std::string role_details(const json::object& role) {
+  return field_lines(role, {"Description"}) + meta_lines(role) + links(role, "Policies") +
+         identities(role);
+}
+
+std::string binding_rule_details(const json::object& rule) {
+  const auto variables = object_at(rule, "BindVars");
+  return field_lines(rule, {"AuthMethod", "Description", "BindType", "BindName", "Selector"}) +
+         (variables.empty() ? "" : line("BindVars", json::serialize(variables), policy_column)) +
+         meta_lines(rule);
+}
+
+std::string list_entry(const json::object& row, std::string_view title, const std::string& body) {
+  return titled_block(text_at(row, title) + ":", body, link_indent);
 }
 
 }  // namespace
@@ -133,37 +175,49 @@ std::string show_expanded_token(const json::object& token) {
                      text_at(token, "AgentACLDownPolicy"));
 }
 
+std::string show_listed_token(const json::object& token) {
+  return show_token(token) + "\n";
+}
+
 std::string show_policy(const json::object& policy) {
-  const auto datacenters = fmt::format("{}", fmt::join(strings_in(policy, "Datacenters"), ", "));
-  std::string out = line("ID", text_at(policy, "ID"), policy_column);
-  out += line("Name", text_at(policy, "Name"), policy_column);
-  out += line("Description", text_at(policy, "Description"), policy_column);
-  out += line("Datacenters", datacenters, policy_column);
-  if (policy.contains("Rules"))
-    out += fmt::format("Rules:\n{}\n", text_at(policy, "Rules"));
-  return out;
+  return field_lines(policy, {"ID", "Name"}) + policy_details(policy) +
+         fmt::format("Rules:\n{}\n", text_at(policy, "Rules"));
+}
+
+std::string show_listed_policy(const json::object& policy) {
+  return list_entry(policy, "Name", field_lines(policy, {"ID"}) + policy_details(policy));
 }
 
 std::string show_role(const json::object& role) {
-  return line("ID", text_at(role, "ID"), policy_column) +
-         line("Name", text_at(role, "Name"), policy_column) +
-         line("Description", text_at(role, "Description"), policy_column) +
-         links(role, "Policies") + identities(role);
+  return field_lines(role, {"ID", "Name"}) + role_details(role);
 }
 
-std::string show_plain(const json::object& row) {
-  std::string out;
-  for (const auto& [name, value] : row)
-    out += line(std::string_view(name),
-                value.is_string() ? std::string(value.as_string()) : json::serialize(value),
-                token_column);
-  return out;
+std::string show_listed_role(const json::object& role) {
+  return list_entry(role, "Name", field_lines(role, {"ID"}) + role_details(role));
 }
 
-std::string show_acl_meta(const json::object& row) {
-  return (row.contains("Hash") ? line("Hash", text_at(row, "Hash"), token_column) : "") +
-         line("Create Index", number_at(row, "CreateIndex"), token_column) +
-         line("Modify Index", number_at(row, "ModifyIndex"), token_column);
+std::string show_auth_method(const json::object& method) {
+  return field_lines(method,
+                     {"Name", "Type", "DisplayName?", "Description", "MaxTokenTTL?",
+                      "TokenLocality?", "TokenNameFormat?"},
+                     method_column) +
+         meta_lines(method, method_column) +
+         fmt::format("Config:\n{}\n",
+                     indented_json(json::serialize(object_at(method, "Config")), "  "));
+}
+
+std::string show_listed_auth_method(const json::object& method) {
+  return list_entry(
+      method, "Name",
+      field_lines(method, {"Type", "DisplayName?", "Description"}) + meta_lines(method));
+}
+
+std::string show_binding_rule(const json::object& rule) {
+  return field_lines(rule, {"ID"}) + binding_rule_details(rule);
+}
+
+std::string show_listed_binding_rule(const json::object& rule) {
+  return list_entry(rule, "ID", binding_rule_details(rule));
 }
 
 // A list has no rules, so there the agent supplies the warnings.

@@ -93,10 +93,10 @@ int acl_request::show(const typed_response<json::value>& response, show_row how)
     return failed_request(ctx_, "Error reading the response", decoded.error());
   std::string out;
   std::string warnings;
-  for (const auto& each : rows) {
-    out += (out.empty() ? "" : "\n") + how(each);
-    if (with_meta)
-      out += show_acl_meta(each);
+  for (auto& each : rows) {
+    if (!with_meta)
+      each.erase("CreateIndex");
+    out += how(each);
     warnings += show_rule_warnings(each);
   }
   ctx_.out(format == "json" ? response.body + "\n" : out);

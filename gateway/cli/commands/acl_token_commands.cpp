@@ -263,7 +263,7 @@ std::vector<command> acl_token_commands() {
        "$0 acl token read -self", read_token},
       {"acl token list", "List ACL tokens", "[options]",
        "Lists all tokens with their policies, roles and identities.", "$0 acl token list",
-       list_all<&all_tokens, show_token>},
+       list_all<&all_tokens, show_listed_token>},
       {"acl token update", "Update an ACL token", "[options]",
        "Updates a token. The -policy-*, -role-* and identity flags replace all of the token's "
        "links. The -append-* flags add links. The -replace-* flags replace only its templated "

@@ -101,7 +101,7 @@ int create_auth_method(command_context& ctx) {
   if (auto taken = given.apply_to(body, ctx); !taken)
     return ctx.fail("Error loading configuration: " + taken.error().detail);
   return request.send("PUT", "/v1/acl/auth-method", json::serialize(body),
-                      "Failed to create new auth method", show_plain);
+                      "Failed to create new auth method", show_auth_method);
 }
 
 int update_auth_method(command_context& ctx) {
@@ -124,7 +124,7 @@ int update_auth_method(command_context& ctx) {
   if (auto taken = given.apply_to(*body, ctx); !taken)
     return ctx.fail("Error loading configuration: " + taken.error().detail);
   return request.send("PUT", path, json::serialize(*body), "Error updating auth method",
-                      show_plain);
+                      show_auth_method);
 }
 
 struct binding_rule_given {
@@ -174,7 +174,7 @@ int create_binding_rule(command_context& ctx) {
   json::object body{{"AuthMethod", given.method}};
   given.apply_to(body);
   return request.send("PUT", "/v1/acl/binding-rule", json::serialize(body),
-                      "Failed to create new binding rule", show_plain);
+                      "Failed to create new binding rule", show_binding_rule);
 }
 
 int update_binding_rule(command_context& ctx) {
@@ -201,7 +201,7 @@ int update_binding_rule(command_context& ctx) {
     *body = json::object{{"ID", *full_id}, {"AuthMethod", text_at(*body, "AuthMethod")}};
   given.apply_to(*body);
   return request.send("PUT", path, json::serialize(*body), "Error updating binding rule",
-                      show_plain);
+                      show_binding_rule);
 }
 
 int list_binding_rules(command_context& ctx) {
@@ -218,7 +218,7 @@ int list_binding_rules(command_context& ctx) {
       ctx.client.expect<json::value>("GET", binding_rule_kind.list_path, std::move(query));
   if (!response)
     return failed_request(ctx, "Failed to retrieve the list", response.error());
-  return request.show(*response, show_plain);
+  return request.show(*response, show_listed_binding_rule);
 }
 
 // Of auth methods by their name, of binding rules by their ID.
@@ -228,11 +228,13 @@ struct kind_of_row {
   const char* what;   // "auth method"
   const char* title;  // "Auth method"
   const char* label;  // of the flag's value, in help
+  show_row show;
 };
-constexpr kind_of_row auth_methods{"/v1/acl/auth-method/", "name", "auth method", "Auth method",
-                                   "name"};
-constexpr kind_of_row binding_rules{"/v1/acl/binding-rule/", "id", "binding rule", "Binding rule",
-                                    "ID or a unique prefix of it"};
+constexpr kind_of_row auth_methods{"/v1/acl/auth-method/", "name", "auth method",
+                                   "Auth method",          "name", show_auth_method};
+constexpr kind_of_row binding_rules{
+    "/v1/acl/binding-rule/", "id", "binding rule", "Binding rule", "ID or a unique prefix of it",
+    show_binding_rule};
 
 messages::result<std::string> row_key(const acl_request& request, const kind_of_row& kind,
                                       const std::string& given) {
@@ -255,7 +257,7 @@ int read_one(command_context& ctx) {
   if (!key)
     return failed_request(ctx, fmt::format("Error determining {} ID", kind->what), key.error());
   return request.send("GET", kind->path + escape(*key, false), {},
-                      fmt::format("Error reading {}", kind->what), show_plain);
+                      fmt::format("Error reading {}", kind->what), kind->show);
 }
 
 template <const kind_of_row* kind>
@@ -372,7 +374,7 @@ std::vector<command> login_commands() {
        "$0 acl auth-method delete -name=ci", delete_one<&auth_methods>},
       {"acl auth-method list", "List auth methods", "[options]",
        "Lists all auth methods without their configuration.", "$0 acl auth-method list",
-       list_all<&all_auth_methods, show_plain>},
+       list_all<&all_auth_methods, show_listed_auth_method>},
       {"acl binding-rule create", "Create a binding rule", "[options]",
        "Creates a rule that grants an identity, role or policy to the logins that match its "
        "selector.",
