@@ -16,6 +16,13 @@ namespace json = boost::json;
 
 namespace {
 
+messages::result<std::string> secret_argument(const std::string& argument, const terminal& with) {
+  auto secret = text_argument(argument, with);
+  if (secret)
+    secret->erase(secret->find_last_not_of(" \t\r\n") + 1);
+  return secret;
+}
+
 int bootstrap(command_context& ctx) {
   acl_request request(ctx);
   if (const auto done = request.parse())
@@ -27,10 +34,9 @@ int bootstrap(command_context& ctx) {
     std::error_code ignored;
     const bool is_file = words.front() != "-" && !messages::is_uuid(words.front()) &&
                          std::filesystem::exists(words.front(), ignored);
-    auto secret = text_argument((is_file ? "@" : "") + words.front(), ctx);
+    const auto secret = secret_argument((is_file ? "@" : "") + words.front(), ctx);
     if (!secret)
       return ctx.fail("Error reading secret: " + secret.error().detail);
-    secret->erase(secret->find_last_not_of(" \t\r\n") + 1);
     body = json::serialize(json::object{{"BootstrapSecret", *secret}});
   }
   return request.send("PUT", "/v1/acl/bootstrap", body, "Failed ACL bootstrapping", show_token);
@@ -232,8 +238,11 @@ int set_agent_token(command_context& ctx) {
   const auto& words = ctx.flags.rest();
   if (words.size() != 2)
     return ctx.usage_error("Error: a token type and a token secret are required");
+  const auto secret = secret_argument(words[1], ctx);
+  if (!secret)
+    return ctx.fail("Error reading secret: " + secret.error().detail);
   const auto set = ctx.client.expect("PUT", "/v1/agent/token/" + escape(words[0], false), {},
-                                     json::serialize(json::object{{"Token", words[1]}}));
+                                     json::serialize(json::object{{"Token", *secret}}));
   if (!set)
     return failed_request(ctx, "Failed to set ACL token", set.error());
   ctx.out(fmt::format("ACL token \"{}\" set successfully\n", words[0]));
@@ -251,7 +260,8 @@ std::vector<command> acl_token_commands() {
        "$0 acl bootstrap", bootstrap},
       {"acl set-agent-token", "Set one of the agent's own ACL tokens", "[options] TYPE TOKEN",
        "Sets an ACL token that the agent uses. TYPE is default, agent, recovery, dns, replication "
-       "or config_file_service_registration. The token survives a restart only if "
+       "or config_file_service_registration. TOKEN is the secret ID, @FILE, or - for standard "
+       "input. The token survives a restart only if "
        "acl.enable_token_persistence is set.",
        "$0 acl set-agent-token default 5d2b1f0e-0d0e-4b6a-9b0b-1d5f7a3f1c11", set_agent_token},
       {"acl token create", "Create an ACL token", "[options]",

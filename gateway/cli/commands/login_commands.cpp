@@ -1,8 +1,10 @@
 // acl auth-method, acl binding-rule, login and logout: tokens by somebody else's word.
 #include <algorithm>
+#include <filesystem>
 #include <map>
 #include <optional>
 #include <string>
+#include <system_error>
 #include <utility>
 
 #include <fmt/format.h>
@@ -342,6 +344,8 @@ int log_in(command_context& ctx) {
       ctx.client.expect<json_object>("POST", "/v1/acl/login", {}, json::serialize(body));
   if (!made)
     return failed_request(ctx, "Error logging in", made.error());
+  std::error_code ignored;  // the write reports it
+  std::filesystem::create_directories(std::filesystem::path(sink).parent_path(), ignored);
   if (auto kept = write_for_owner(sink, text_at(made->value, "SecretID")); !kept)
     return failed_request(ctx, "Error writing token to file sink", kept.error());
   return 0;
