@@ -62,6 +62,8 @@ int create_authority(command_context& ctx) {
            "With -name-constraint: another permitted DNS name. Can be repeated.");
   if (const auto done = ctx.parse_without_client())
     return *done;
+  if (days < 1)
+    return ctx.fail("-days must be at least 1");
   const auto file = domain + "-agent-ca";
   for (const auto* end : {".pem", "-key.pem"}) {
     if (std::filesystem::exists(file + end))
@@ -89,15 +91,29 @@ std::string free_name(const std::string& begin) {
   }
 }
 
-// The file's name may stand for the domain's.
-messages::result<std::string> read_of_authority(std::string file, const std::string& domain) {
+std::string with_domain(std::string file, const std::string& domain) {
   constexpr std::string_view mark = "#DOMAIN#";
   if (const auto at = file.find(mark); at != std::string::npos)
     file.replace(at, mark.size(), domain);
-  auto text = actors::read_text_file(file);
-  if (!text)
-    return with_detail(text.error(), "Error reading CA: " + text.error().detail);
-  return text;
+  return file;
+}
+
+messages::result<certificates::issued> sign_with_files(
+    const std::string& authority_file, const std::string& key_file,
+    const certificates::certificate_request& request, bool for_server, const terminal& with) {
+  const auto authority = actors::read_text_file(authority_file);
+  const auto key = actors::read_text_file(key_file);
+  if (!authority || !key) {
+    const auto& error = (authority ? key : authority).error();
+    return with_detail(error, "Error reading CA: " + error.detail);
+  }
+  if (for_server)
+    with.out(
+        "==> WARNING: Any host with a server certificate and its key can join as a\n"
+        "    server and read all cluster state, including CA keys and ACL tokens.\n"
+        "    Install them only on servers, and protect them like the CA key.\n");
+  with.out(fmt::format("==> Using {} and {}\n", authority_file, key_file));
+  return certificates::sign_certificate({*authority, *key}, request);
 }
 
 int create_certificate(command_context& ctx) {
@@ -127,13 +143,13 @@ int create_certificate(command_context& ctx) {
            "Additional IP subject alternative name. Can be repeated.");
   if (const auto done = ctx.parse_without_client())
     return *done;
+  if (days < 1)
+    return ctx.fail("-days must be at least 1");
   if (for_server + for_client + for_cli != 1)
     return failed(ctx, "Please provide either -server, -client, or -cli");
+  std::erase(names, "");
+  std::erase(addresses, "");
   const char* const kind = for_server ? "server" : for_client ? "client" : "cli";
-  const auto authority = read_of_authority(authority_file, domain);
-  const auto key = read_of_authority(key_file, domain);
-  if (!authority || !key)
-    return failed(ctx, (authority ? key : authority).error().detail);
   certificates::certificate_request request;
   request.common_name = fmt::format("{}.{}.{}", kind, datacenter, domain);
   request.not_before_unix_s = now_unix_s();
@@ -147,12 +163,8 @@ int create_certificate(command_context& ctx) {
   if (!for_cli)
     request.addresses.emplace_back("127.0.0.1");
   request.addresses.insert(request.addresses.end(), addresses.begin(), addresses.end());
-  if (for_server)
-    ctx.out(
-        "==> WARNING: Any host with a server certificate and its key can join as a\n"
-        "    server and read all cluster state, including CA keys and ACL tokens.\n"
-        "    Install them only on servers, and protect them like the CA key.\n");
-  const auto certificate = certificates::sign_certificate({*authority, *key}, request);
+  const auto certificate = sign_with_files(with_domain(authority_file, domain),
+                                           with_domain(key_file, domain), request, for_server, ctx);
   if (!certificate)
     return failed(ctx, certificate.error().detail);
   return save(ctx, free_name(fmt::format("{}-{}-{}", datacenter, kind, domain)), *certificate);
