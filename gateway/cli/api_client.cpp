@@ -54,8 +54,10 @@ std::string escape(std::string_view text, bool keep_slash) {
   return actors::percent_encoded(text, keep_slash ? "/" : "");
 }
 
+constexpr const char* default_http_address = "127.0.0.1:8500";
+
 void api_client::add_flags(messages::go_flags& flags) {
-  http_addr_ = "127.0.0.1:8500";
+  http_addr_ = default_http_address;
   flags.heading("HTTP API Options")
       .add(
           "http-addr", &http_addr_,
@@ -89,7 +91,7 @@ void api_client::add_flags(messages::go_flags& flags) {
       .variable("CONSUL_CLIENT_KEY", "Default for -client-key.")
       .variable("CONSUL_TLS_SERVER_NAME", "Default for -tls-server-name.");
   // After the declarations, so that help never shows a token as a default.
-  http_addr_ = from_environment("CONSUL_HTTP_ADDR", http_addr_);
+  http_addr_.clear();  // see parse_address
   token_ = from_environment("CONSUL_HTTP_TOKEN");
   token_file_ = from_environment("CONSUL_HTTP_TOKEN_FILE");
   ca_file_ = from_environment("CONSUL_CACERT");
@@ -102,11 +104,12 @@ void api_client::add_flags(messages::go_flags& flags) {
 // "127.0.0.1:8500", "http://proxy/consul", "unix:///run/troupe.sock".
 api_client::agent_address api_client::parse_address() const {
   constexpr std::string_view unix_scheme = "unix://";
-  if (http_addr_.starts_with(unix_scheme)) {
-    const auto path = http_addr_.substr(unix_scheme.size());
+  auto base =
+      http_addr_.empty() ? from_environment("CONSUL_HTTP_ADDR", default_http_address) : http_addr_;
+  if (base.starts_with(unix_scheme)) {
+    const auto path = base.substr(unix_scheme.size());
     return {.base = "http://" + escape(path, false), .unix_path = path};
   }
-  auto base = http_addr_;
   if (base.find("://") == std::string::npos) {
     const bool by_tls =
         messages::parse_go_bool(from_environment("CONSUL_HTTP_SSL")).value_or(false);

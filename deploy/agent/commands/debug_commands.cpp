@@ -95,14 +95,7 @@ struct capture_wishes {
   }
 
   bool has(std::string_view target) const {
-    return captured.empty() ||
-           std::find(captured.begin(), captured.end(), target) != captured.end();
-  }
-
-  void leave_out(std::string_view target) {
-    if (captured.empty())
-      captured.assign(targets.begin(), targets.end());
-    std::erase(captured, target);
+    return std::find(captured.begin(), captured.end(), target) != captured.end();
   }
 
   std::string result_name() const { return output + (is_packed ? ".tar.gz" : ""); }
@@ -298,6 +291,8 @@ int debug(command_context& ctx) {
   };
   if (!ctx.flags.rest().empty())
     return refuse("debug: Too many arguments provided, expected 0");
+  if (wanted.captured.empty())
+    wanted.captured.assign(targets.begin(), targets.end());
   if (wanted.since && !ctx.flags.given("duration"))
     wanted.duration = std::max(duration_min, wanted.interval);
   if (const auto valid = wanted.check(); !valid)
@@ -308,7 +303,7 @@ int debug(command_context& ctx) {
                   agent.error().detail);
   if (wanted.has("pprof") &&
       !ctx.client.expect<gateway::cli::raw_body>("GET", "/debug/pprof/heap")) {
-    wanted.leave_out("pprof");
+    std::erase(wanted.captured, "pprof");
     if (wanted.captured.empty())
       return refuse(
           "Capture validation failed: profiling is disabled: set enable_debug on the agent");
@@ -323,11 +318,12 @@ int debug(command_context& ctx) {
   // Logs and settings are nobody else's business.
   std::filesystem::permissions(wanted.output, std::filesystem::perms::owner_all, failed);
   const auto archive = wanted.result_name();
-  ctx.out(fmt::format(
-      "==> Starting debugger and capturing static information...\n"
-      "     Agent Version: '{}'\n          Interval: '{}'\n"
-      "          Duration: '{}'\n            Output: '{}'\n",
-      version, to_go_duration(wanted.interval), to_go_duration(wanted.duration), archive));
+  ctx.out(
+      fmt::format("==> Starting debugger and capturing static information...\n"
+                  "     Agent Version: '{}'\n          Interval: '{}'\n"
+                  "          Duration: '{}'\n            Output: '{}'\n           Capture: '{}'\n",
+                  version, to_go_duration(wanted.interval), to_go_duration(wanted.duration),
+                  archive, fmt::join(wanted.captured, ", ")));
   if (!capture(ctx.client, wanted, ctx).carry_out(version)) {
     std::filesystem::remove_all(wanted.output, failed);
     return refuse("Nothing was captured");

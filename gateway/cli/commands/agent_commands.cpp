@@ -86,7 +86,7 @@ int members(command_context& ctx) {
       .add("wan", &wan, "List the WAN gossip pool: the servers of all federated datacenters.");
   if (const auto done = ctx.parse())
     return *done;
-  const re2::RE2 status_pattern("^(" + status + ")$", re2::RE2::Quiet);
+  const re2::RE2 status_pattern(status, re2::RE2::Quiet);
   if (!status_pattern.ok())
     return failed_request(ctx, "Failed to compile status regexp",
                           {messages::errc::bad_request, status_pattern.error()});
@@ -100,7 +100,7 @@ int members(command_context& ctx) {
     return failed_request(ctx, "Error retrieving members", answer.error());
   members_by_name found;
   for (const auto& member : answer->value) {
-    if (re2::RE2::FullMatch(status_word(number_at(member, "Status")), status_pattern))
+    if (re2::RE2::PartialMatch(status_word(number_at(member, "Status")), status_pattern))
       found[text_at(member, "Name")] = member;
   }
   if (ctx.is_json())

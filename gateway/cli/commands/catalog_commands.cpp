@@ -51,7 +51,7 @@ std::vector<std::string> node_row(const boost::json::object& node, bool detailed
           text_at(node, "Address"),
           text_at(node, "Datacenter"),
           pairs_of(object_at(node, "TaggedAddresses")),
-          pairs_of(object_at(node, "Meta"))};
+          pairs_of(object_at(node, node.contains("NodeMeta") ? "NodeMeta" : "Meta"))};
 }
 
 std::string node_identity(const boost::json::object& row) {
