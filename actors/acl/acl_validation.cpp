@@ -256,7 +256,8 @@ result<void> settle_bootstrap(messages::AclBootstrap& command,
   if (!command.as_configured() && !messages::is_uuid(token.secret_id()))
     return acl_refusal("invalid uuid");
   token.set_accessor_id(new_id());
-  token.set_description("Bootstrap Token (Global Management)");
+  token.set_description(command.as_configured() ? "Initial Management Token"
+                                                : "Bootstrap Token (Global Management)");
   token.set_create_time(now_ns);
   return {};
 }
