@@ -8,6 +8,7 @@ import tomllib
 import pytest
 
 ABSENT = "<absent>"
+REMOVED = "<removed>"  # among changes, an absent aspect is an unchanged one
 SHOWN = 200
 
 
@@ -19,10 +20,10 @@ def flatten(value, path):
     return {aspect: leaf for key, child in children for aspect, leaf in flatten(child, f"{path}.{key}").items()}
 
 
-def changes(before, after):
+def changes(before, after, missing=REMOVED):
     """The aspects of `after` that differ from `before`. A recording of changes reports a constant difference once."""
     return {
-        key: after.get(key, ABSENT) for key in sorted(before.keys() | after.keys()) if before.get(key, ABSENT) != after.get(key, ABSENT)
+        key: after.get(key, missing) for key in sorted(before.keys() | after.keys()) if before.get(key, ABSENT) != after.get(key, ABSENT)
     }
 
 
@@ -31,7 +32,7 @@ def mismatches(recorded, observed):
     return [
         (case, aspect, recorded[case].get(aspect, ABSENT), value)
         for case in observed
-        for aspect, value in changes(recorded[case], observed[case]).items()
+        for aspect, value in changes(recorded[case], observed[case], ABSENT).items()
     ]
 
 

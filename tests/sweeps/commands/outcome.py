@@ -8,7 +8,7 @@ import re
 import tarfile
 
 from sweeps.commands.formats import certificate_fields, envoy_config, iptables_chains
-from sweeps.comparison import ABSENT, changes, flatten, matches
+from sweeps.comparison import changes, flatten, matches
 
 VARYING_TEXT = [
     (r"(?s)-----BEGIN ([A-Z ]+)-----.*?-----END \1-----", r"<\1>"),
@@ -111,16 +111,11 @@ def file_aspects(path, content, values, samples):
     return text_aspects(content, path, values, samples)
 
 
-def delta(before, after):
-    """A removed aspect must not compare equal to an unchanged one, which is absent too."""
-    return {key: "<removed>" if value == ABSENT else value for key, value in changes(before, after).items()}
-
-
 def aspects_of(outcome, samples):
     values, masks = outcome.values, samples["masks"]
     aspects = {"exit": outcome.exit} | text_aspects(outcome.stdout, "stdout", values, samples)
     if outcome.before != outcome.after:
-        aspects |= delta(state_aspects(outcome.before, values, masks), state_aspects(outcome.after, values, masks))
+        aspects |= changes(state_aspects(outcome.before, values, masks), state_aspects(outcome.after, values, masks))
     for method, path, token in outcome.requests[-1:]:
         aspects |= flatten(
             {"token": normalize(token or "", values), "dc": "dc=dc2" in path, "stale": method == "GET" and "stale" in path}, "request"

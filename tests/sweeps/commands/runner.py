@@ -11,14 +11,13 @@ import subprocess
 import tempfile
 import threading
 
-from sweeps.commands.cases import samples_of
-from sweeps.commands.outcome import Outcome, state_aspects
-from sweeps.commands.server import CONSTANTS, TIMEOUT, Server
-
 from support.agent import wait_for
 from support.certificates import CA, certificate
 from support.identity_provider import signing_key
 from support.ports import free_port
+from sweeps.commands.cases import samples_of
+from sweeps.commands.outcome import Outcome, state_aspects
+from sweeps.commands.server import CONSTANTS, TIMEOUT, Server
 
 
 class Credentials:

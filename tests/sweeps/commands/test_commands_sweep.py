@@ -7,13 +7,13 @@ import os
 import pathlib
 
 import pytest
-from sweeps.commands.cases import command_lines, samples_of
-from sweeps.commands.inventory import command_table, consul_inventory, troupe_inventory
-from sweeps.commands.outcome import aspects_of, delta
-from sweeps.commands.runner import Credentials, Runner
-from sweeps.comparison import Sweep, flatten
 
 from support.agent import BINARY
+from sweeps.commands.cases import command_lines, samples_of
+from sweeps.commands.inventory import command_table, consul_inventory, troupe_inventory
+from sweeps.commands.outcome import aspects_of
+from sweeps.commands.runner import Credentials, Runner
+from sweeps.comparison import Sweep, changes, flatten
 
 SWEEP = Sweep(pathlib.Path(__file__).parent)
 INVENTORY = "commands and flags"
@@ -25,7 +25,7 @@ def observe_command(runner, command, lines):
     found = [aspects_of(runner.run(command, words), samples) for words in lines]
     assert not found or not found[0]["exit"] or samples["base_fails"], f"the base case of {command} fails, so its flags are not tested"
     if samples["relative"]:
-        found[1:] = [each if each["exit"] else delta(found[0], each) | {"exit": each["exit"]} for each in found[1:]]
+        found[1:] = [each if each["exit"] else changes(found[0], each) | {"exit": each["exit"]} for each in found[1:]]
     return {" ".join([command, *(word or "''" for word in words)]): each for words, each in zip(lines, found, strict=True)}
 
 

@@ -4,13 +4,12 @@ import contextlib
 import json
 import re
 
-from sweeps.comparison import ABSENT, changes, flatten
+from support.identity_provider import signing_key
+from sweeps.comparison import changes, flatten
 from sweeps.fields import examples, states
 from sweeps.fields.cases import cases_of
 from sweeps.fields.server import Server
 from sweeps.fields.writes import WRITES
-
-from support.identity_provider import signing_key
 
 GENERATED = {
     r"(?!11111111-0000)[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}": "<id>",
@@ -49,11 +48,6 @@ def aspects_of(server, state):
     }
 
 
-def state_changes(before, after):
-    """ABSENT would compare equal to an aspect that did not change."""
-    return {key: "<removed>" if value == ABSENT else value for key, value in changes(before, after).items()}
-
-
 def run(server, write, body, write_back=False):
     """(status, aspects of the state). Without a body, the state before a request."""
     store = write.state or states.State()
@@ -75,10 +69,10 @@ def observe_write(server, write):
         status, after[name] = run(server, write, body)
         yield f"example {name}", {"status": status} | after[name]
         status, state = run(server, write, body, write_back=True)
-        yield f"example {name} written back", {"status": status} | state_changes(after[name], state)
+        yield f"example {name} written back", {"status": status} | changes(after[name], state)
     for name, example, body in cases_of(write):
         status, state = run(server, write, body)
-        yield name, {"status": status} | state_changes(after[example] if status == 200 else before, state)
+        yield name, {"status": status} | changes(after[example] if status == 200 else before, state)
 
 
 @contextlib.contextmanager

@@ -1,9 +1,8 @@
 """How the state that a request writes is prepared, read and cleared."""
 
+from support.agent import wait_for
 from sweeps.fields import examples
 from sweeps.fields.server import GOSSIP_KEY, MANAGEMENT, TIMEOUT
-
-from support.agent import wait_for
 
 
 class State:

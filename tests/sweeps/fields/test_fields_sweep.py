@@ -4,12 +4,12 @@ import os
 import pathlib
 
 import pytest
+
+from support.agent import BINARY
 from sweeps.comparison import Sweep
 from sweeps.fields.cases import BODY_SCHEMAS, ENTRY_SCHEMAS
 from sweeps.fields.observe import observe
 from sweeps.fields.writes import NOT_IN_CONSUL_1_14, WRITES
-
-from support.agent import BINARY
 
 FOLDER = pathlib.Path(__file__).parent
 

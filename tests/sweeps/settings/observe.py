@@ -10,15 +10,14 @@ import socket
 import subprocess
 import tempfile
 
+from support.agent import wait_for
+from support.certificates import authority
+from support.isolation import enter_loopback_network
 from sweeps.comparison import changes
 from sweeps.settings.cases import addresses
 from sweeps.settings.names import nested
 from sweeps.settings.records import dns_records
 from sweeps.settings.samples import UUID
-
-from support.agent import wait_for
-from support.certificates import authority
-from support.isolation import enter_loopback_network
 
 TIMEOUT = 150
 FIRST_EPHEMERAL_PORT = 32768
@@ -131,8 +130,7 @@ def observe_case(program, case, folder):
 
 
 def relative(baseline, observation):
-    """In the result an absent aspect is unchanged, so one that has disappeared needs a value."""
-    return changes(baseline, dict.fromkeys(baseline, "<removed>") | observation) if observation["accepted"] else observation
+    return changes(baseline, observation) if observation["accepted"] else observation
 
 
 def observe(program, cases, folder, threads):

@@ -6,14 +6,14 @@ import pathlib
 import re
 
 import pytest
+
+from support.agent import BINARY
+from support.isolation import isolated
 from sweeps.comparison import Sweep, explaining_patterns, fail_on, mismatches
 from sweeps.settings.cases import generate
 from sweeps.settings.names import consul_names, troupe_flags, troupe_settings
 from sweeps.settings.observe import observe
 from sweeps.settings.samples import UNREPORTED
-
-from support.agent import BINARY
-from support.isolation import isolated
 
 SWEEP = Sweep(pathlib.Path(__file__).parent)
 pytestmark = [pytest.mark.long, pytest.mark.timeout(1500), pytest.mark.skipif(not isolated(), reason="no network namespaces here")]
