@@ -105,6 +105,18 @@ void take_lan_addresses(const Tagged& all, instance& to) {
   to.lan_v6 = tagged(all, "lan_ipv6", 16);
 }
 
+// A node's name has the same record of a family in every section, whatever the query's type.
+bool take_node_address(const Node& node, instance& to) {
+  take_lan_addresses(node.tagged_addresses(), to);
+  if (!take_address(node.address(), to))
+    return false;
+  for (const auto& own : {to.lan_v4, to.lan_v6}) {
+    if (own.length == to.address.length)
+      to.address = own;
+  }
+  return true;
+}
+
 std::uint64_t instance_id(std::initializer_list<std::string_view> parts, std::uint64_t port) {
   auto id = port;
   for (const auto part : parts)
@@ -130,8 +142,7 @@ bool take_service(const CheckServiceNode& row, instance& to) {
   std::ranges::transform(service.tags(), to.tags.begin(), tag_hash);
   std::ranges::sort(to.tags);
   if (service.address().empty()) {
-    take_lan_addresses(node.tagged_addresses(), to);
-    if (!take_address(node.address(), to))
+    if (!take_node_address(node, to))
       return false;
     // A node may be called what no DNS name can say: Linux allows 64 letters.
     to.target = to.node.empty() ? name_of_address(to.address, node) : to.node;
@@ -288,8 +299,7 @@ findings found_node(const messages::NodeServices& answer) {
   made.target = made.node;
   made.id = instance_id({node.node(), node.address()}, 0);
   made.texts = meta_texts(node);
-  take_lan_addresses(node.tagged_addresses(), made);
-  if (take_address(node.address(), made))
+  if (take_node_address(node, made))
     append_instance(std::move(made), found);
   return found;
 }
