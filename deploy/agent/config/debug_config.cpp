@@ -45,7 +45,7 @@ void show_at(Struct& to, const std::string& path, const setting_value& value) {
 }
 
 setting_value as_consul_shows(const setting_row& row, const setting_value& value) {
-  if (row.is_secret() || row.key.ends_with("key_file") || row.key.ends_with("token_file"))
+  if (row.is_secret() || row.key.ends_with("key_file"))
     return "hidden";
   if (!row.key.ends_with("cipher_suites"))
     return value;
