@@ -104,6 +104,18 @@ def expect_refusal(copy):
     assert copy.process.wait(30) == 1 and "this data directory is a copy" in "".join(copy.log_text().splitlines()[-5:])
 
 
+def test_a_copy_of_an_only_server_that_has_moved_does_not_start(agents, tmp_path):
+    former = agents()
+    write_keys(former, ["a"])
+    former.stop()
+    moved = agents("-bind=127.0.0.8", data_dir=former.data_dir)
+    write_keys(moved, ["b"])
+    moved.kill()
+    data = shutil.copytree(moved.data_dir, tmp_path / "copy")
+    moved.start()
+    expect_refusal(agents("-bind=127.0.0.9", data_dir=data, wait=False))
+
+
 def test_a_copy_of_a_running_voter_does_not_start_even_while_that_one_restarts(agents, tmp_path):
     three = three_servers(agents)
     original, keys = three.servers["s1"], write_keys(three.client, ["a"])

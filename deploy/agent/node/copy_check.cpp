@@ -27,9 +27,11 @@ std::uint64_t wall_clock_ms() {
 // Covers one lost SYN. A moved server waits this long at its start.
 constexpr std::chrono::milliseconds probe_connect_timeout{1200};
 
-// By `data-dir recover`, which has written the new address to the log.
+// By `data-dir recover`, which has written the new address to the log. The applied index alone
+// does not tell: after a crash, and in a copy, the state is rebuilt from the log.
 bool is_just_recovered(const storage::server_storage& server) {
-  return server.identity.recovery_index > server.machine->applied().index.value;
+  return server.identity.recovery_index > server.machine->applied().index.value &&
+         server.identity.recovery_index >= server.log->view().last_index().value;
 }
 
 // Empty: the server is in no configuration.
