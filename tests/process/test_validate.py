@@ -163,3 +163,10 @@ def test_only_the_dangling_link_of_an_editor_lock_is_skipped(tmp_path):
     (tmp_path / "w.hcl").unlink()
     (tmp_path / ".#real.hcl").write_text("zonk = 1")
     assert "invalid config key zonk" in run().stderr
+
+
+def test_passwords_inside_other_settings_are_hidden(tmp_path):
+    store = {"s3_bucket": "b", "s3_endpoint": "http://user:hush@127.0.0.1:1"}
+    shown = values(tmp_path, {"snapshots": {"aws_storage": store}, "retry_join": ["exec=/bin/true --token hush key=hush -v"]})
+    assert "hush" not in json.dumps(shown)
+    assert shown["retry_join"] == ["exec=/bin/true --token hidden key=hidden -v"]

@@ -7,6 +7,7 @@
 
 #include "actors/runtime/target_url.hpp"
 #include "deploy/agent/cloud_join/cloud_entry.hpp"
+#include "deploy/agent/config/agent_addresses.hpp"
 #include "deploy/agent/config/agent_config_ui.hpp"
 #include "deploy/agent/config/setting_loader.hpp"
 #include "messages/ca/authority.hpp"
@@ -33,23 +34,24 @@ struct member_reader {
   }
 };
 
-// "exec=/bin/find token=hidden"
+// "exec=/bin/find token=hidden --key hidden"
 std::string without_secrets(std::string_view address) {
   if (cloud_join::is_cloud_entry(address))
     return cloud_join::redacted_entry(address);
   constexpr std::array<std::string_view, 4> secret = {"key", "secret", "token", "password"};
   std::string out;
-  while (!address.empty()) {
-    const auto word = address.substr(0, address.find(' '));
+  bool hides_next = false;
+  for (auto word : words_of(std::string(address))) {
     const auto equals = word.find('=');
     const auto name = messages::folded(word.substr(0, equals));
-    const bool hidden = equals != std::string_view::npos &&
-                        std::any_of(secret.begin(), secret.end(), [&](auto part) {
-                          return name.find(part) != std::string::npos;
-                        });
-    out.append(out.empty() ? "" : " ").append(hidden ? word.substr(0, equals + 1) : word);
-    out.append(hidden ? "hidden" : "");
-    address.remove_prefix(std::min(address.size(), word.size() + 1));
+    const bool is_secret = std::ranges::any_of(
+        secret, [&](auto part) { return name.find(part) != std::string::npos; });
+    if (std::exchange(hides_next,
+                      is_secret && name.starts_with('-') && equals == std::string::npos))
+      word = "hidden";
+    else if (is_secret && equals != std::string::npos)
+      word = word.substr(0, equals + 1) + "hidden";
+    out.append(out.empty() ? "" : " ").append(word);
   }
   return out;
 }
@@ -68,6 +70,8 @@ agent_settings shown_settings(const agent_config& config) {
   agent_settings shown = config;
   for (auto* list : {&shown.retry_join, &shown.retry_join_wan, &shown.auto_config.server_addresses})
     std::ranges::transform(*list, list->begin(), without_secrets);
+  auto& store = shown.snapshots.aws_storage;
+  store.s3_endpoint = actors::without_password(store.s3_endpoint);
   shown.auto_config.intro_token = config.enrollment.intro_token;
   if (shown.default_intention_policy.empty())
     shown.default_intention_policy = config.acl.enabled ? config.acl.default_policy : "allow";
