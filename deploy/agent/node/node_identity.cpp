@@ -171,6 +171,8 @@ messages::Member wan_member(const agent_config& config, const std::string& id) {
   member.set_port(config.ports.serf_wan);
   for (const char* lan_only : {"snapshot", "wan_join_port", messages::troupe_version_tag})
     member.mutable_tags()->erase(lan_only);
+  if (config.dev)  // Consul's -dev elects itself without this setting
+    member.mutable_tags()->erase("bootstrap");
   return member;
 }
 
