@@ -97,7 +97,7 @@ def test_help_never_shows_values_from_the_environment(commands):
 
 def test_an_agent_flag_without_effect_says_so(commands):
     settings = (ROOT / "messages/agent/config.proto").read_text()
-    without_effect = set(re.findall(r"(\w+) = \d+\s+\[[^\]]*NO_EFFECT", settings))
+    without_effect = set(re.findall(r"(\w+) = \d+\s+\[.*NO_EFFECT", settings))
     assert "segment" in without_effect
     for flag in commands["agent"]["Flags"]:
         if key := re.search(r"Config key: (?:\w+\.)*(\w+)\.", flag["Description"]):

@@ -213,7 +213,7 @@ def test_each_datacenter_applies_its_own_acls(agents):
     assert gaps(ask(dc1, "GET", ALL + ",*.peer" + PATIENT, token["SecretID"]))[2].endswith("*.peer")
     assert ask(dc1, "GET", ALL + ",*.peer&require-all" + PATIENT, token["SecretID"]).status == 403
     assert dns.resolve(dc1.ports["dns"], "none.service.all.dcs.all.peers.consul").code == dns.SERVFAIL
-    assert "hidden" in run(dc1, "catalog instances", f"-token={token['SecretID']}").stderr
+    assert "ACLs hide" in run(dc1, "catalog instances", f"-token={token['SecretID']}").stderr
     api(dc1, "POST", "query", {"Name": "lent", "Token": token["SecretID"], "Service": {"Service": "web"}})
     assert numbers(dc1.get("/v1/query/lent/execute")) == [10]
     assert dc1.get("/v1/query/lent/execute?dc=*").status == 403

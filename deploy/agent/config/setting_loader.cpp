@@ -172,7 +172,7 @@ struct setting_loader {
     if (!is_given(block, row.field()))
       return std::nullopt;
     auto value = read_setting(block, row.field());
-    const auto zero = std::visit([]<class T>(const T&) { return setting_value(T()); }, value);
+    auto zero = std::visit([]<class T>(const T&) { return setting_value(T()); }, value);
     const bool is_negative_duration = row.is_duration() && value < zero;
     switch (row.rules.tolerate()) {
       case Setting::ZERO:
