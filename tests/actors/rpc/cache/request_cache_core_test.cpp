@@ -440,13 +440,6 @@ TEST_F(request_cache, gives_an_old_answer_after_an_error_only_to_who_allows_it) 
 
 // A server that fails, is slow or silent, and clients that come, wait and hang up. Who waits always
 // has an end, no answer is one that the server never gave, and bounds hold.
-request_cache_options usual_options() {
-  request_cache_options usual;
-  usual.default_query_time = 5min;
-  usual.max_query_time = 10min;
-  return usual;
-}
-
 class any_history : public testing::TestWithParam<unsigned> {
  protected:
   static request_cache_options small() {
