@@ -209,14 +209,14 @@ class builder {
       node_address(it);
     else if (type == record_type::cname && !it.host.empty())
       out_.answers.push_back(name_record(record_type::cname, {{}, it.host}, node_ttl()));
+    else if (type != record_type::txt && type != record_type::srv)
+      return no_data();
     if (out_.code != reply_code::ok)
       return;
     if (asks_text)
       texts(it, own_name(), node_ttl(), out_.answers, 0);
     else if (!out_.answers.empty() && needs_.settings.node_meta_txt)
       texts(it, own_name(), node_ttl(), out_.additionals, 0);
-    if (out_.answers.empty())
-      no_data();
   }
 
   void node_address(const instance& it) {

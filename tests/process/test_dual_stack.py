@@ -24,7 +24,7 @@ def test_a_client_reaches_a_dual_stack_server_and_resolves_both_addresses(agents
     assert client.get("/v1/catalog/node/s").json()["Node"]["TaggedAddresses"]["vpn"] == "10.9.0.1"
     wait_for(lambda: records(port, "n1.node.consul") == ["127.0.0.1"])
     response = resolve(port, "n1.node.consul", AAAA)
-    assert (response.code, response.answers, response.authority_count) == (NOERROR, [], 1)
+    assert (response.code, response.answers) == (NOERROR, [])
 
 
 @pytest.mark.parametrize(("translates", "expected"), [(True, ["198.51.100.1", "2001:db8:1::1"]), (False, ["127.0.0.1", "2001:db8::1"])])

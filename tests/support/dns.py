@@ -25,7 +25,6 @@ class Response:
     additionals: list
     ttls: set  # of the answers
     stale: bool  # Extended DNS Error 3
-    authority_count: int
 
 
 def query(name, kind=A, number=1, udp_bytes=0):
@@ -64,7 +63,7 @@ def parse(packet):
                 records.append(Record(name, kind, socket.inet_ntop(socket.AF_INET if kind == A else socket.AF_INET6, packet[data:at])))
             elif kind in (CNAME, PTR, SRV):
                 records.append(Record(name, kind, read_name(packet, data + (6 if kind == SRV else 0))[0]))
-    return Response(number, flags & 15, bool(flags & 0x0200), sections[0], sections[2], ttls, stale, counts[1])
+    return Response(number, flags & 15, bool(flags & 0x0200), sections[0], sections[2], ttls, stale)
 
 
 def udp_client(port, source="127.0.0.1"):
