@@ -3,6 +3,7 @@
 import contextlib
 import os
 import random
+import socket
 
 import pytest
 
@@ -106,6 +107,8 @@ def test_a_sidecar_leaves_discovery_only_if_it_fails(agents, tmp_path, is_hosted
     with contextlib.closing(Mesh(tmp_path)) as mesh:
         web = mesh.service(client, "web", token=token["SecretID"], hosted=is_hosted, start=False)
         wait_for(lambda: passing(server, "connect/web"), what="the sidecar")
+        if is_hosted:  # its check passes for a moment before it runs
+            wait_for(lambda: socket.create_connection(("127.0.0.1", web.public), 5), 30, what="its listener").close()
         end(server, token)
         if not is_hosted:
             with synced(client):

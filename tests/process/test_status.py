@@ -160,5 +160,7 @@ def test_all_datacenters_and_a_failed_backup(agents, tmp_path):
     done = run(first, "status", "-datacenter=*")
     assert done.returncode == 2 and "dc2: The last scheduled backup failed" in done.stdout
     first.kill()
-    found = exactly(second, "backup", "datacenter", "unchecked", query="?dc=*")  # the failing replication is an effect
+    # The folder may have gone between a backup and the deletion of old ones.
+    retention = ["task"] if "old snapshots" in second.log_text() else []
+    found = exactly(second, "backup", "datacenter", *retention, "unchecked", query="?dc=*")  # the failing replication is an effect
     assert found["Problems"][-1]["Datacenter"] == "dc1"
