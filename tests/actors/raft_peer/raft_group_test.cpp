@@ -84,7 +84,9 @@ class server {
     needs.shared = shared_.get();
     needs.watchers = &watchers;
     needs.send_to_server = [](m::RaftMessage&&) {};
-    needs.rules = make_current({.threshold_entries = snapshot_threshold_, .interval_min = 0ns});
+    needs.rules = make_current({.threshold_entries = snapshot_threshold_,
+                                .interval_min = 0ns,
+                                .trailing_entries = 10'240});
     needs.hold_timeout = hold_timeout_;
     auto spawned = spawn_raft_group(*system_, std::move(needs));
     ASSERT_TRUE(spawned) << spawned.error().detail;
