@@ -7,9 +7,9 @@
 #include "messages/ca/parts.hpp"
 #include "messages/ca/written_config.hpp"
 #include "messages/go_compat/go_quote.hpp"
+#include "messages/msgpack/fill_row.hpp"
 #include "messages/text/utf8.hpp"
 #include "storage/ca/tables.hpp"
-#include "storage/consul_snapshot/fill_row.hpp"
 #include "storage/consul_snapshot/importer.hpp"
 
 namespace troupe::storage::consul {

@@ -4,7 +4,7 @@
 
 #include "messages/go_compat/go_quote.hpp"
 #include "messages/limits.hpp"
-#include "storage/consul_snapshot/fill_row.hpp"
+#include "messages/msgpack/fill_row.hpp"
 
 namespace troupe::storage::consul {
 

@@ -8,11 +8,14 @@
 #include <utility>
 #include <vector>
 
+#include "messages/msgpack/value.hpp"
 #include "storage/apply.hpp"
 #include "storage/consul_snapshot/convert.hpp"
-#include "storage/consul_snapshot/msgpack.hpp"
 
 namespace troupe::storage::consul {
+
+using messages::msgpack::decoder;
+using messages::msgpack::value;
 
 // Equal texts are counted.
 class findings {

@@ -7,19 +7,25 @@
 
 #include <google/protobuf/message.h>
 
-#include "storage/consul_snapshot/msgpack.hpp"
+#include "messages/msgpack/value.hpp"
 
-namespace troupe::storage::consul {
+namespace troupe::messages::msgpack {
 
 struct fill_outcome {
   std::vector<std::string> unknown_fields;  // those with a value, by path
   bool is_enterprise = false;               // it names a namespace or partition of its own
 };
 
+struct fill_options {
+  bool keeps_hash = false;           // which is Consul's own
+  bool skips_empty_structs = false;  // Go sends those that are not pointers even if unset
+};
+
 // Fails, naming the field, for a value of the wrong type.
-messages::result<fill_outcome> fill_row(const value& from, google::protobuf::Message& into);
+messages::result<fill_outcome> fill_row(const value& from, google::protobuf::Message& into,
+                                        fill_options options = {});
 
 // Of a Go time; 0 for its zero value.
 messages::result<std::int64_t> unix_ns_of(const value& time);
 
-}  // namespace troupe::storage::consul
+}  // namespace troupe::messages::msgpack

@@ -1,4 +1,4 @@
-#include "storage/consul_snapshot/fill_row.hpp"
+#include "messages/msgpack/fill_row.hpp"
 
 #include <algorithm>
 #include <charconv>
@@ -14,16 +14,27 @@
 #include "messages/json/json_options.pb.h"
 #include "messages/text/utf8.hpp"
 
-namespace troupe::storage::consul {
+namespace troupe::messages::msgpack {
 
 using google::protobuf::FieldDescriptor;
 using google::protobuf::Message;
-using messages::result;
 
 namespace {
 
-messages::failure wrong_type(const std::string& path) {
-  return {messages::errc::failed, "unexpected value of " + (path.empty() ? "the record" : path)};
+// Becomes text only for an error.
+struct field_path {
+  const field_path* parent = nullptr;
+  std::string_view key;
+
+  std::string text() const {
+    const auto above = parent == nullptr ? std::string() : parent->text();
+    return above + (above.empty() ? "" : ".") + std::string(key);
+  }
+};
+
+messages::failure wrong_type(const field_path& path) {
+  return {messages::errc::failed,
+          "unexpected value of " + (path.key.empty() ? "the record" : path.text())};
 }
 
 std::uint64_t big_endian(std::string_view bytes) {
@@ -151,11 +162,28 @@ bool is_tenancy(const std::string& key) {
   return key.ends_with("Namespace") || key.ends_with("Partition");
 }
 
+// A map with empty values is not an unset struct, nor is a struct that holds one.
+bool is_unset(const value& from, const FieldDescriptor& field) {
+  const auto* type = field.message_type();
+  if (from.is != value::kind::map)
+    return from.is_zero();
+  if (type == nullptr || field.is_map() || type == google::protobuf::Struct::descriptor())
+    return from.items.empty();
+  for (std::size_t i = 0; i < from.keys.size(); ++i) {
+    const auto& item = from.items[i];
+    const auto* inner = item.is == value::kind::map ? field_named(*type, from.keys[i]) : nullptr;
+    if (inner != nullptr ? !is_unset(item, *inner) : !item.is_zero())
+      return false;
+  }
+  return true;
+}
+
 class row_filler {
  public:
+  fill_options options;
   fill_outcome outcome;
 
-  result<void> fill(const value& from, Message& into, const std::string& path) {
+  result<void> fill(const value& from, Message& into, const field_path& path) {
     const auto& type = *into.GetDescriptor();
     if (from.is == value::kind::nil)
       return {};
@@ -176,22 +204,23 @@ class row_filler {
 
  private:
   result<void> set_member(const std::string& key, const value& member, Message& into,
-                          const std::string& parent) {
-    // A hash is Consul's own, and is computed anew where we keep one.
-    if (member.is == value::kind::nil || key == "Hash")
+                          const field_path& parent) {
+    if (member.is == value::kind::nil || (key == "Hash" && !options.keeps_hash))
       return {};
     if (is_tenancy(key) && !member.bytes.empty() && member.bytes != "default")
       outcome.is_enterprise = true;
-    const auto path = parent.empty() ? key : parent + "." + key;
+    const field_path path{&parent, key};
     if (const auto* field = field_named(*into.GetDescriptor(), key))
       return set_field(member, into, *field, path);
     if (!member.is_zero() && !is_tenancy(key))
-      outcome.unknown_fields.push_back(path);
+      outcome.unknown_fields.push_back(path.text());
     return {};
   }
 
   result<void> set_field(const value& from, Message& into, const FieldDescriptor& field,
-                         const std::string& path) {
+                         const field_path& path) {
+    if (options.skips_empty_structs && from.is == value::kind::map && is_unset(from, field))
+      return {};
     if (!field.is_repeated())
       return set_one(from, into, field, path);
     if (from.is != (field.is_map() ? value::kind::map : value::kind::array))
@@ -207,14 +236,14 @@ class row_filler {
   }
 
   result<void> add_pair(const std::string& key, const value& from, Message& pair,
-                        const std::string& path) {
+                        const field_path& path) {
     const auto& type = *pair.GetDescriptor();
     pair.GetReflection()->SetString(&pair, type.map_key(), messages::to_valid_utf8(key));
     return set_one(from, pair, *type.map_value(), path);
   }
 
   result<void> set_one(const value& from, Message& into, const FieldDescriptor& field,
-                       const std::string& path) {
+                       const field_path& path) {
     if (field.cpp_type() != FieldDescriptor::CPPTYPE_MESSAGE)
       return set_scalar(from, into, field) ? result<void>() : wrong_type(path);
     const auto& reflection = *into.GetReflection();
@@ -227,8 +256,9 @@ class row_filler {
 
 }  // namespace
 
-result<fill_outcome> fill_row(const value& from, Message& into) {
+result<fill_outcome> fill_row(const value& from, Message& into, fill_options options) {
   row_filler filler;
+  filler.options = options;
   if (auto filled = filler.fill(from, into, {}); !filled)
     return filled.error();
   return std::move(filler.outcome);
@@ -254,7 +284,7 @@ result<std::int64_t> unix_ns_of(const value& time) {
     nanoseconds = big_endian(bytes) >> 34U;
     seconds = big_endian(bytes) & ((std::uint64_t{1} << 34U) - 1);
   } else {
-    return wrong_type("a time");
+    return wrong_type({.key = "a time"});
   }
   const auto unix_s = static_cast<std::int64_t>(seconds);
   if (unix_s == year_1_unix_s)
@@ -264,4 +294,4 @@ result<std::int64_t> unix_ns_of(const value& time) {
          static_cast<std::int64_t>(nanoseconds);
 }
 
-}  // namespace troupe::storage::consul
+}  // namespace troupe::messages::msgpack

@@ -1,4 +1,4 @@
-#include "storage/consul_snapshot/msgpack.hpp"
+#include "messages/msgpack/value.hpp"
 
 #include <cstring>
 #include <random>
@@ -7,9 +7,9 @@
 #include <gtest/gtest.h>
 
 #include "messages/catalog/catalog.pb.h"
-#include "storage/consul_snapshot/fill_row.hpp"
+#include "messages/msgpack/fill_row.hpp"
 
-namespace troupe::storage::consul {
+namespace troupe::messages::msgpack {
 namespace {
 
 using namespace std::string_literals;
@@ -98,4 +98,4 @@ TEST(consul_msgpack, next_and_skip_agree_on_damaged_input) {
 }
 
 }  // namespace
-}  // namespace troupe::storage::consul
+}  // namespace troupe::messages::msgpack

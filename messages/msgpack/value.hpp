@@ -11,7 +11,7 @@
 #include "messages/msgpack_token.hpp"
 #include "messages/result.hpp"
 
-namespace troupe::storage::consul {
+namespace troupe::messages::msgpack {
 
 struct value {
   // Consul writes text and bytes alike.
@@ -60,4 +60,4 @@ class decoder {
   std::uint64_t budget_ = 0;  // bytes of memory that the present value may still take
 };
 
-}  // namespace troupe::storage::consul
+}  // namespace troupe::messages::msgpack

@@ -1,13 +1,10 @@
-#include "storage/consul_snapshot/msgpack.hpp"
+#include "messages/msgpack/value.hpp"
 
 #include <algorithm>
 #include <bit>
 #include <utility>
 
-namespace troupe::storage::consul {
-
-using messages::msgpack_token;
-using messages::result;
+namespace troupe::messages::msgpack {
 
 namespace {
 
@@ -150,4 +147,4 @@ result<void> decoder::skip() {
   return {};
 }
 
-}  // namespace troupe::storage::consul
+}  // namespace troupe::messages::msgpack
