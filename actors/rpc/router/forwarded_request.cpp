@@ -345,7 +345,9 @@ void forwarded_request::on_refused(const std::string& by, messages::failure why)
   // Users of the request cache have a fallback for old servers, and must not wait to learn of one.
   const auto* options = request_.options();
   const bool is_for_cache = options != nullptr && options->cache().use();
-  if (!may_be_repeated(why.code) || (is_for_cache && why.code == errc::unknown_request))
+  if (!may_be_repeated(why.code) ||
+      (why.code == errc::unknown_request &&
+       (is_for_cache || why.reason == m::error_reason::servers_not_upgraded)))
     return end(why);
   was_taken_ = was_taken_ || why.code == errc::maybe_done;
   if (router_.asks_other_datacenter(request_) && why.code != errc::no_leader) {

@@ -22,7 +22,8 @@ inline bool is_server_fault(const messages::failure& why) {
     case errc::too_large:
       return false;
     default:
-      return why.reason != messages::error_reason::overloaded;
+      return why.reason != messages::error_reason::overloaded &&
+             why.reason != messages::error_reason::servers_not_upgraded;
   }
 }
 

@@ -25,7 +25,8 @@ struct frame_limits {
   std::size_t unsent_bytes_max = messages::limits::link_unsent_bytes_max;
 };
 
-class frame_channel {
+// What a link needs of its connection.
+class link_channel {
  public:
   struct needs {
     std::function<void(const messages::LinkFrame&)> on_frame;
@@ -38,18 +39,25 @@ class frame_channel {
     std::function<void()> on_progress = {};
   };
 
+  virtual ~link_channel() = default;
+  virtual void set_handlers(needs what) = 0;
+  virtual void send(messages::LinkFrame& frame) = 0;
+};
+
+class frame_channel final : public link_channel {
+ public:
   frame_channel(boost::asio::io_context& io, std::unique_ptr<net::byte_stream> stream,
                 frame_limits limits, needs what);
   // Closes it, whatever is unsent; calls nothing any more.
-  ~frame_channel();
+  ~frame_channel() override;
   frame_channel(const frame_channel&) = delete;
   frame_channel& operator=(const frame_channel&) = delete;
 
   // Not from within a handler.
-  void set_handlers(needs what);
+  void set_handlers(needs what) override;
   // Written at once as far as the socket takes it. Does nothing once the channel has ended.
   // It leaves the frame as frame_delta has encoded it.
-  void send(messages::LinkFrame& frame);
+  void send(messages::LinkFrame& frame) override;
   void send(messages::LinkFrame&& frame) { send(frame); }
   // Whether the socket has not taken all that was sent.
   bool is_backlogged() const;

@@ -151,7 +151,6 @@ class exchange : public std::enable_shared_from_this<exchange> {
 
   bool is_over() const { return over_; }
 
- private:
   void receive_body(std::size_t length, std::function<void(std::string_view)> then) {
     incoming_.resize(length);
     asio::async_read(
@@ -165,6 +164,7 @@ class exchange : public std::enable_shared_from_this<exchange> {
         });
   }
 
+ private:
   asio::io_context& io_;
   asio::steady_timer timer_;
   std::function<void(failure)> on_failed_;
@@ -190,32 +190,14 @@ std::chrono::nanoseconds tcp_round_trip(tcp::socket& socket) {
   return std::chrono::microseconds{info.tcpi_rtt};
 }
 
-}  // namespace
-
-std::string to_text(const socket_address& one) {
-  return messages::host_port(one.address, one.port);
-}
-
-void dial(asio::io_context& io, const dial_plan& plan,
-          std::function<void(result<connected>)> done) {
-  auto shared_done = std::make_shared<std::function<void(result<connected>)>>(std::move(done));
-  auto attempt = std::make_shared<exchange>(
-      io, [shared_done](failure why) { (*shared_done)(std::move(why)); });
+void connect_and_send(asio::io_context& io, const dial_plan& plan,
+                      const std::shared_ptr<exchange>& attempt, std::string first,
+                      std::function<void()> then) {
   const auto target = parse_endpoint(plan.to);
   if (!target)
     return asio::post(io, [attempt, why = target.error().detail] { attempt->fail(why); });
-  const auto on_verdict = [attempt, shared_done, tell = plan.on_verdict](std::string_view body) {
-    const auto verdict = parse_verdict(body);
-    if (!verdict)
-      return attempt->fail(verdict.error().detail, messages::error_reason::handshake_failed);
-    if (tell)
-      tell(*verdict);
-    if (!verdict->accepted())
-      return attempt->fail("refused: " + verdict->reason());
-    (*shared_done)(attempt->release(verdict->from()));
-  };
-  auto on_connected = [attempt, on_verdict, plan, began = steady_now()](const error_code& why,
-                                                                        tcp::socket socket) {
+  auto on_connected = [attempt, plan, first = std::move(first), then = std::move(then),
+                       began = steady_now()](const error_code& why, tcp::socket socket) {
     if (why == asio::error::operation_aborted)
       return attempt->fail("i/o timeout", messages::error_reason::server_silent);
     if (why)
@@ -228,11 +210,57 @@ void dial(asio::io_context& io, const dial_plan& plan,
     error_code ignored;
     socket.set_option(tcp::no_delay(true), ignored);
     attempt->begin(plan.make_stream(net::connected_socket(std::move(socket))));
-    attempt->send(frame_greeting(plan.own),
-                  [attempt, on_verdict] { attempt->receive(on_verdict); });
+    if (first.empty())
+      then();
+    else
+      attempt->send(first, then);
   };
   connect_from(io, plan.from_address, *target, std::min(plan.time, plan.connect_time),
                std::move(on_connected));
+}
+
+}  // namespace
+
+std::string to_text(const socket_address& one) {
+  return messages::host_port(one.address, one.port);
+}
+
+void dial(asio::io_context& io, const dial_plan& plan,
+          std::function<void(result<connected>)> done) {
+  auto shared_done = std::make_shared<std::function<void(result<connected>)>>(std::move(done));
+  auto attempt = std::make_shared<exchange>(
+      io, [shared_done](failure why) { (*shared_done)(std::move(why)); });
+  const auto on_verdict = [attempt, shared_done, tell = plan.on_verdict](std::string_view body) {
+    const auto verdict = parse_verdict(body);
+    if (!verdict)
+      return attempt->fail(verdict.error().detail, messages::error_reason::handshake_failed);
+    if (tell)
+      tell(*verdict);
+    if (!verdict->accepted())
+      return attempt->fail("refused: " + verdict->reason());
+    (*shared_done)(attempt->release(verdict->from()));
+  };
+  connect_and_send(io, plan, attempt, frame_greeting(plan.own),
+                   [attempt, on_verdict] { attempt->receive(on_verdict); });
+}
+
+void dial_raw(asio::io_context& io, const dial_plan& plan, std::string request,
+              std::string expected, std::function<void(result<connected>)> done) {
+  const auto attempt = std::make_shared<exchange>(io, done);
+  const auto size = expected.size();
+  const auto check = [attempt, expected = std::move(expected),
+                      done = std::move(done)](std::string_view response) {
+    if (response != expected)
+      return attempt->fail("unexpected response to the handshake",
+                           messages::error_reason::handshake_failed);
+    done(attempt->release({}));
+  };
+  connect_and_send(io, plan, attempt, std::move(request), [attempt, size, check] {
+    if (size == 0)
+      check({});
+    else
+      attempt->receive_body(size, check);
+  });
 }
 
 // -- listening ----------------------------------------------------------------------

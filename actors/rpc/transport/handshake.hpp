@@ -51,6 +51,11 @@ struct dial_plan {
 void dial(boost::asio::io_context& io, const dial_plan& plan,
           std::function<void(messages::result<connected>)> done);
 
+// The same for another protocol: in place of the greetings, sends `request` and receives
+// `expected`.
+void dial_raw(boost::asio::io_context& io, const dial_plan& plan, std::string request,
+              std::string expected, std::function<void(messages::result<connected>)> done);
+
 inline constexpr std::size_t link_handshake_queue_max = 16'384;
 
 struct greeter_needs {

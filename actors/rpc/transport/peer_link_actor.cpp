@@ -309,13 +309,25 @@ std::optional<peer_link::held_request> peer_link::finish(request_ticket ticket) 
 
 // -- connecting -------------------------------------------------------------------------
 
+// Null: troupe's.
+const foreign_protocol* peer_link::protocol() const {
+  return needs_.server.runs_consul() ? needs_.options.consul.get() : nullptr;
+}
+
 void peer_link::scale_timing() {
-  if (needs_.options.pool_members)
-    core_.set_options(scaled_for_pool(needs_.options.core, needs_.options.pool_members()));
+  if (!needs_.options.pool_members)
+    return;
+  const auto usual = scaled_for_pool(needs_.options.core, needs_.options.pool_members());
+  core_.set_options(protocol() == nullptr ? usual : protocol()->timing(usual));
 }
 
 void peer_link::move_to(const m::KnownServer& server) {
   const auto former = std::exchange(needs_.server, server);
+  if (former.runs_consul() != server.runs_consul()) {
+    lose("the server has switched between Consul and troupe");
+    is_unreachable_ = false;
+    return end_backoff();
+  }
   // A leader checks a server at a new address over this link, so the former one must not respond.
   // Other links keep a working connection, since closing it would fail writes.
   if (!needs_.own.process().ends_with(raft_suffix) ||
@@ -330,11 +342,16 @@ void peer_link::end_backoff() {
   carry_out();
 }
 
+dial_plan peer_link_needs::plan() const {
+  return {.to = {server.address(), static_cast<std::uint16_t>(server.port())},
+          .from_address = own_address,
+          .own = own,
+          .make_stream =
+              options.stream_to ? options.stream_to(server.datacenter()) : options.dialled_stream};
+}
+
 void peer_link::dial_peer() {
-  dial_plan plan;
-  plan.to = {needs_.server.address(), static_cast<std::uint16_t>(needs_.server.port())};
-  plan.from_address = needs_.own_address;
-  plan.own = needs_.own;
+  auto plan = needs_.plan();
   // The server would close a stalled connection that has the same name.
   plan.own.mutable_process()->insert(0, std::to_string(stalls_) + "/");
   plan.time = core_.dial_timeout();
@@ -346,21 +363,23 @@ void peer_link::dial_peer() {
     if (needs_.server.datacenter() != needs_.own.datacenter())
       path_allowance_ = std::min(path_allowance_round_trips * round_trip, path_allowance_max);
   };
-  const auto& options = needs_.options;
-  plan.make_stream =
-      options.stream_to ? options.stream_to(needs_.server.datacenter()) : options.dialled_stream;
-  needs_.dial(home().context(), plan,
-              [this, attempt = attempt_,
+  auto done = [this, attempt = attempt_,
                keep = caf::strong_actor_ptr(ctrl())](messages::result<connected> outcome) {
-                if (!closed_ && attempt == attempt_)
-                  on_dialled(std::move(outcome));
-              });
+    if (!closed_ && attempt == attempt_)
+      on_dialled(std::move(outcome));
+  };
+  if (protocol() != nullptr)
+    protocol()->dial(home(), plan, std::move(done));
+  else
+    needs_.dial(home().context(), plan, std::move(done));
 }
 
 void peer_link::on_dialled(result<connected>&& outcome) {
+  is_unreachable_ = !outcome;
   if (!outcome) {
     auto why = outcome.error().detail;
-    if (needs_.server.runs_consul() && is_handshake_rejection(outcome.error())) {
+    if (needs_.server.runs_consul() && protocol() == nullptr &&
+        is_handshake_rejection(outcome.error())) {
       why = fmt::format("server {} runs Consul: {}", m::go_quote(needs_.server.node()),
                         consul_is_incompatible);
       if (may_log_consul_peer(false))
@@ -369,23 +388,26 @@ void peer_link::on_dialled(result<connected>&& outcome) {
     lose(why, outcome.error().reason);
     return carry_out();
   }
-  if (outcome->peer.node_id() != needs_.server.id()) {
+  if (protocol() == nullptr && outcome->peer.node_id() != needs_.server.id()) {
     if (needs_.options.on_replaced && outcome->peer.node() == needs_.server.node())
       needs_.options.on_replaced(needs_.server.id());
     lose("a different node responded at this address: " + outcome->peer.node());
     return carry_out();
   }
   const auto keep = caf::strong_actor_ptr(ctrl());
-  channel_ = std::make_unique<frame_channel>(
-      home().context(), std::move(outcome->stream), needs_.options.frames,
-      frame_channel::needs{.on_frame = [this, keep](const m::LinkFrame& frame) { on_frame(frame); },
-                           .on_end =
-                               [this, keep](const std::string& why) {
-                                 lose(why,
-                                      m::error_reason::server_silent);  // until a dial says more
-                                 carry_out();
-                               },
-                           .on_progress = [this] { core_.on_pong(now()); }});
+  if (protocol() != nullptr)
+    channel_ = protocol()->open(home(), needs_, std::move(outcome->stream));
+  else
+    channel_ = std::make_unique<frame_channel>(home().context(), std::move(outcome->stream),
+                                               needs_.options.frames, link_channel::needs());
+  channel_->set_handlers({.on_frame = [this, keep](const m::LinkFrame& frame) { on_frame(frame); },
+                          .on_end =
+                              [this, keep](const std::string& why) {
+                                lose(why,
+                                     m::error_reason::server_silent);  // until a dial says more
+                                carry_out();
+                              },
+                          .on_progress = [this] { core_.on_pong(now()); }});
   ++counted_.connects;
   core_.on_up(now());
   pump();
@@ -506,6 +528,7 @@ void peer_link::carry_out() {
       case link_output::reason::none:
         break;
       case link_output::reason::timed_out:
+        is_unreachable_ = true;
         ++counted_.dials_failed;
         last_error_ = {.detail = "i/o timeout", .reason = m::error_reason::server_silent};
         break;

@@ -40,6 +40,19 @@ struct untyped_actor {
   using base = caf::event_based_actor;
 };
 
+struct peer_link_needs;
+
+// How a link reaches a server that speaks another protocol. Its channel translates frames.
+class foreign_protocol {
+ public:
+  virtual ~foreign_protocol() = default;
+  virtual link_core_options timing(link_core_options usual) const = 0;
+  virtual void dial(io_thread& home, const dial_plan& plan,
+                    std::function<void(messages::result<connected>)> done) const = 0;
+  virtual std::unique_ptr<link_channel> open(io_thread& home, const peer_link_needs& link,
+                                             std::unique_ptr<net::byte_stream> stream) const = 0;
+};
+
 struct link_options {
   link_core_options core;
   request_window_options window;
@@ -74,6 +87,7 @@ struct link_options {
   const leadership* server = nullptr;
   std::shared_ptr<const node_directory> nodes = nullptr;  // of a server
   std::function<bool(const std::string& gossip_address)> is_own_address = nullptr;
+  std::shared_ptr<const foreign_protocol> consul = nullptr;  // of a client agent
 };
 
 struct peer_link_needs {
@@ -83,6 +97,11 @@ struct peer_link_needs {
   std::string own_address;  // to dial from
   std::uint64_t random_seed = 0;
   std::function<decltype(link::dial)> dial = link::dial;
+  // Whether a troupe server of the datacenter may be running.
+  std::function<bool()> has_troupe_server = nullptr;
+
+  // Where to dial, from where, and with which stream.
+  dial_plan plan() const;
 };
 
 class peer_link : public io_actor<untyped_actor>, public server_connection {
@@ -97,6 +116,7 @@ class peer_link : public io_actor<untyped_actor>, public server_connection {
   void move_to(const m::KnownServer& server) override;
   void end_backoff() override;
   void close() override;
+  bool is_unreachable() const override { return is_unreachable_; }
   m::LinkStatus status() const override;
 
  private:
@@ -131,6 +151,7 @@ class peer_link : public io_actor<untyped_actor>, public server_connection {
   void take_request(held_request held, const request_shape& shape);
   void take_one_way(held_message held, std::size_t bytes);
 
+  const foreign_protocol* protocol() const;
   void scale_timing();
   void dial_peer();
   void on_dialled(messages::result<connected>&& outcome);
@@ -163,7 +184,7 @@ class peer_link : public io_actor<untyped_actor>, public server_connection {
   one_way_queue<held_message> one_way_;
   std::unordered_map<std::uint64_t, request_ticket> queries_;  // those that can be cancelled
 
-  std::unique_ptr<frame_channel> channel_;
+  std::unique_ptr<link_channel> channel_;
   std::list<stalled_connection> stalled_;
   std::uint64_t stalls_ = 0;                                    // connections that were set aside
   std::unordered_map<std::uint64_t, std::size_t> unconfirmed_;  // one-way: ticket, bytes
@@ -178,6 +199,7 @@ class peer_link : public io_actor<untyped_actor>, public server_connection {
   nanoseconds path_allowance_{0};  // added to the deadline of each request
   m::history_id server_history_;   // as it last reported
   bool is_taken_for_clone_ = false;
+  bool is_unreachable_ = false;
   bool closed_ = false;
 };
 

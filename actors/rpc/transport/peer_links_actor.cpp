@@ -223,6 +223,13 @@ spawned_connection peer_links::spawn_link(const m::KnownServer& server,
   link.own.mutable_process()->append(process_suffix);
   link.own_address = needs_.dial_from;
   link.random_seed = random_();
+  // This actor outlives its links, on the same thread.
+  link.has_troupe_server = [this] {
+    return std::ranges::any_of(links_, [](const auto& one) {
+      const auto& other = *one.second.links.front().direct;
+      return !other.is_unreachable() && !other.status().server().runs_consul();
+    });
+  };
   auto made = needs_.connect(system(), home(), std::move(link));
   monitor(made.actor);
   ++children_;

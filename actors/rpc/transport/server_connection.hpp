@@ -25,6 +25,8 @@ class server_connection {
   virtual void end_backoff() = 0;
   // Fails all requests. The actor's exit follows.
   virtual void close() = 0;
+  // The last dial has failed.
+  virtual bool is_unreachable() const = 0;
   virtual messages::LinkStatus status() const = 0;
 };
 

@@ -9,8 +9,7 @@
 
 namespace troupe::actors::link {
 
-stalled_connection::stalled_connection(std::unique_ptr<frame_channel> channel,
-                                       pending_writes writes,
+stalled_connection::stalled_connection(std::unique_ptr<link_channel> channel, pending_writes writes,
                                        std::function<void(const messages::ServerState&)> on_state)
     : channel_(std::move(channel)), writes_(std::move(writes)), on_state_(std::move(on_state)) {
   channel_->set_handlers(

@@ -22,7 +22,7 @@ class stalled_connection {
   using pending_writes = std::map<std::uint64_t, pending_write>;  // by ticket
 
   // `on_state` is called before the responses of a frame.
-  stalled_connection(std::unique_ptr<frame_channel> channel, pending_writes writes,
+  stalled_connection(std::unique_ptr<link_channel> channel, pending_writes writes,
                      std::function<void(const messages::ServerState&)> on_state);
   // Fails the writes that are left.
   ~stalled_connection();
@@ -37,7 +37,7 @@ class stalled_connection {
   void on_frame(const messages::LinkFrame& frame);
   std::size_t fail_until(time_point deadline, const messages::failure& why);
 
-  std::unique_ptr<frame_channel> channel_;
+  std::unique_ptr<link_channel> channel_;
   pending_writes writes_;
   std::function<void(const messages::ServerState&)> on_state_;
 };
