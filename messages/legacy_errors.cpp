@@ -24,6 +24,14 @@ error_reason first_matching(std::span<const legacy_text> table, std::string_view
   return error_reason::none;
 }
 
+std::string_view without_hops(std::string_view text) {
+  // Consul adds this for each hop.
+  constexpr std::string_view forwarded = "rpc error making call: ";
+  while (text.starts_with(forwarded))
+    text.remove_prefix(forwarded.size());
+  return text;
+}
+
 error_reason reason_in_text(std::string_view text) {
   using enum error_reason;
   static const std::array<legacy_text, 12> table{{
@@ -42,11 +50,7 @@ error_reason reason_in_text(std::string_view text) {
       {gossip_not_encrypted,
        {R"((Keyring is empty|No keyring to modify) \(encryption not enabled\))"}},
   }};
-  // Consul adds this for each hop.
-  constexpr std::string_view forwarded = "rpc error making call: ";
-  while (text.starts_with(forwarded))
-    text.remove_prefix(forwarded.size());
-  return first_matching(table, text);
+  return first_matching(table, without_hops(text));
 }
 
 // A denial's text with another status, or the reverse, is a quotation.
@@ -63,6 +67,44 @@ error_reason reason_in_text(std::string_view text, bool is_forbidden) {
 
 error_reason legacy_reason(const failure& why) {
   return reason_in_text(why.detail, why.code == errc::forbidden);
+}
+
+failure consul_rpc_failure(std::string_view text) {
+  struct coded_text {
+    errc code;
+    re2::RE2 pattern;  // its group is the failure's detail
+  };
+  static const std::array<coded_text, 13> table{{
+      {errc::no_leader,
+       {"(No cluster leader|Not ready to serve consistent reads|Raft leader not found in [a-z "
+        "]+)"}},
+      {errc::no_leader,
+       {R"(((?:[\w ]+: )*(?:node is not the leader|leadership transfer in progress)))"}},
+      {errc::not_sent, {R"(rpc error getting client: (\C*))"}},
+      {errc::maybe_done,
+       {R"(((?:[\w ]+: )*(?:leadership lost [a-z ]+|raft is already shutdown)))"}},
+      {errc::maybe_done,
+       {R"(((?:unexpected )?EOF|stream closed|session shutdown|i/o deadline reached))"}},
+      {errc::maybe_done, {R"((connection (?:reset|write timeout)|(?:read|write) tcp \C*))"}},
+      {errc::no_path, {"(No path to datacenter)"}},
+      {errc::no_server, {"(Remote DC has no server currently reachable)"}},
+      {errc::overloaded, {"(rate limit exceeded[a-z ,]*)"}},
+      {errc::unknown_request, {R"((rpc: can't find (?:method|service) \C*))"}},
+      {errc::unauthorized, {"(ACL support disabled)"}},
+      {errc::not_found, {R"((Query not found|Intention not found))"}},
+      {errc::forbidden,
+       {R"(((?:[\w ]+: )*(?:Permission denied|ACL not found|ACL bootstrap no longer allowed)\C*))"}},
+  }};
+  text = without_hops(text);
+  failure why{errc::failed, std::string(text)};
+  for (const auto& row : table) {
+    if (re2::RE2::FullMatch({text.data(), text.size()}, row.pattern, &why.detail)) {
+      why.code = row.code;
+      break;
+    }
+  }
+  why.reason = legacy_reason(why);
+  return why;
 }
 
 error_reason result_reason(std::uint32_t sent, std::string_view text) {

@@ -12,6 +12,9 @@ namespace troupe::messages {
 // Of a failure that arrived over RPC without a reason.
 error_reason legacy_reason(const failure& why);
 
+// Consul's RPC has neither codes nor reasons.
+failure consul_rpc_failure(std::string_view text);
+
 // Of an error in a command's, transaction's or login's result. `sent` is 0 if it has none.
 error_reason result_reason(std::uint32_t sent, std::string_view text);
 

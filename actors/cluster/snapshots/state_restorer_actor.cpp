@@ -84,6 +84,8 @@ class state_restorer_state {
   // Another datacenter may not be there, or refuse it, which is told before what is wrong with the
   // file: it is asked to give up what it has not begun.
   caf::result<m::RestoreReport> on_restore(const m::RestoreArchive& request) {
+    if (const auto sent = needs_.upload ? needs_.upload(request) : std::nullopt)
+      return *sent ? caf::result<m::RestoreReport>(m::RestoreReport()) : to_caf(sent->error());
     auto promise = self_->make_response_promise<m::RestoreReport>();
     if (request.context().datacenter().empty()) {
       begin(request, promise);

@@ -7,6 +7,7 @@
 #include <cstdint>
 #include <filesystem>
 #include <functional>
+#include <optional>
 #include <string>
 
 #include <caf/actor_system.hpp>
@@ -21,6 +22,8 @@ struct state_restorer_needs {
   std::function<std::int64_t()> unix_now_ns;
   std::filesystem::path data_dir = {};  // where a Consul snapshot is converted
   std::string datacenter = {};          // the agent's
+  // Sends the file itself if the servers run Consul, and blocks meanwhile. Unset: they do not.
+  std::function<std::optional<m::result<void>>(const m::RestoreArchive&)> upload = nullptr;
 };
 
 state_restorer_actor spawn_state_restorer(caf::actor_system& system, state_restorer_needs needs);

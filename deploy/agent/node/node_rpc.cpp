@@ -8,6 +8,7 @@
 #include "actors/external_check/registration.hpp"
 #include "actors/gossip_member/endpoint.hpp"
 #include "actors/lookup/lookup_actor.hpp"
+#include "actors/rpc/consul/channel.hpp"
 #include "actors/rpc/router/router_actor.hpp"
 #include "actors/rpc/transport/link_directory.hpp"
 #include "actors/rpc/transport/peer_links_actor.hpp"
@@ -26,6 +27,11 @@ namespace troupe::agent {
 using messages::result;
 
 namespace {
+
+actors::consul::local_agent consul_client_of(const agent_config& config) {
+  const auto ttl = std::min({config.acl.token_ttl, config.acl.policy_ttl, config.acl.role_ttl});
+  return {config.node_name, config.datacenter, std::chrono::floor<std::chrono::milliseconds>(ttl)};
+}
 
 void publish_facts(const agent_config& config, const std::string& id) {
   auto& facts = actors::process_facts();
@@ -181,6 +187,9 @@ result<void> rpc_actors::start_links() {
   track_seen_state(needs.options);
   security.seal_links(needs.options);
   security.identify_peers(needs.options);
+  if (!config.server)
+    needs.options.consul =
+        actors::consul::make_protocol(consul_client_of(config), needs.options.stream_to != nullptr);
   auto opened =
       actors::link::spawn_peer_links(*host.system, *host.control_thread, std::move(needs));
   if (!opened)

@@ -14,6 +14,7 @@
 #include "actors/gossip_member/coordinates/coordinate_sender_actor.hpp"
 #include "actors/gossip_member/events/event_actor.hpp"
 #include "actors/gossip_member/pools/pool_operator_actor.hpp"
+#include "actors/rpc/consul/channel.hpp"
 #include "actors/runtime/errors.hpp"
 #include "actors/runtime/limits_mode.hpp"
 #include "actors/runtime/outside.hpp"
@@ -110,12 +111,20 @@ void agent_actors::start_events() {
 }
 
 void agent_actors::start_restorer() {
+  actors::link::peer_link_needs link;
+  link.own.set_datacenter(config.datacenter);
+  link.own_address = config.bind_addr;
+  rpc.security.seal_links(link.options);
+  const auto upload = [link, servers = rpc.view.servers](const messages::RestoreArchive& request) {
+    return actors::consul::upload_snapshot(link, *servers, request);
+  };
   restorer = host.own(
       actors::snapshots::spawn_state_restorer(*host.system, {.router = rpc.routers.front(),
                                                              .new_id = random_uuid,
                                                              .unix_now_ns = actors::unix_now_ns,
                                                              .data_dir = data.directory->path(),
-                                                             .datacenter = config.datacenter}));
+                                                             .datacenter = config.datacenter,
+                                                             .upload = upload}));
 }
 
 void agent_actors::start_leaves() {

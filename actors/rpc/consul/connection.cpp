@@ -1,0 +1,136 @@
+#include "actors/rpc/consul/connection.hpp"
+
+#include <utility>
+#include <vector>
+
+#include <boost/asio/post.hpp>
+#include <boost/asio/write.hpp>
+
+#include "actors/runtime/isolation.hpp"
+
+namespace troupe::actors::consul {
+
+namespace {
+
+// While more abandoned calls than this wait at the server, new ones block only briefly.
+constexpr std::size_t abandoned_calls_max = 256;
+constexpr std::chrono::seconds shortened_wait{10};
+constexpr std::size_t open_calls_max = 16'384;
+
+}  // namespace
+
+void connection::start(handlers given) {
+  handlers_ = std::move(given);
+  read();
+}
+
+void connection::close() {
+  stream_.close();
+}
+
+void connection::end(const m::failure& why) {
+  if (!stream_.is_open())
+    return;
+  close();
+  handlers_.on_end(why);
+}
+
+void connection::ping() {
+  session_.ping();
+  flush();
+}
+
+bool connection::is_full() const {
+  return calls_.size() >= open_calls_max;
+}
+
+std::uint64_t connection::call(exchange::call request, std::chrono::nanoseconds wait,
+                               response_handler then) {
+  const auto caller = ++last_number_;
+  const bool blocks = request.min_index != 0;
+  // A consistent read must begin after its request has.
+  const bool is_shared = blocks && request.arguments["RequireConsistent"].is_zero();
+  auto name = is_shared ? std::to_string(request.min_index) + request.key : std::string();
+  const auto id = is_shared ? shared_.try_emplace(name, caller).first->second : caller;
+  auto& open = calls_[id];
+  if (id != caller && open.callers.empty())
+    --abandoned_;
+  open.callers[caller] = std::move(then);
+  call_of_[caller] = id;
+  if (id != caller)
+    return caller;
+  open.shared_as = std::move(name);
+  if (blocks) {
+    open.is_shortened = abandoned_ >= abandoned_calls_max && wait > shortened_wait;
+    set(request.arguments, "MinQueryIndex", request.min_index);
+    set(request.arguments, "MaxQueryTime", (open.is_shortened ? shortened_wait : wait).count());
+  }
+  session_.call(id, encode_call(request.method, request.arguments));
+  flush();
+  return caller;
+}
+
+void connection::abandon(std::uint64_t caller) {
+  const auto left = call_of_.extract(caller);
+  const auto open = left ? calls_.find(left.mapped()) : calls_.end();
+  if (open != calls_.end() && open->second.callers.erase(caller) > 0 &&
+      open->second.callers.empty())
+    ++abandoned_;
+}
+
+void connection::on_response(std::uint64_t id, call_result response) {
+  const auto ended = std::move(calls_.extract(id).mapped());
+  shared_.erase(ended.shared_as);
+  if (ended.callers.empty())
+    --abandoned_;
+  const auto shared = std::make_shared<const call_result>(std::move(response));
+  for (const auto& [caller, then] : ended.callers) {
+    if (call_of_.erase(caller) > 0 && stream_.is_open())
+      then(shared, caller == id && !ended.is_shortened);
+  }
+}
+
+void connection::read() {
+  stream_.wait_to_read([this, alive = shared_from_this()](const boost::system::error_code& why) {
+    if (why || !stream_.is_open())
+      return end({m::errc::maybe_done, "EOF"});
+    thread_local std::vector<char> buffer(std::size_t{64} << 10);
+    const auto step = stream_.read(buffer);
+    if (step.what == net::byte_stream::outcome::ended)
+      return end({m::errc::maybe_done, "EOF"});
+    rpc_session::events events;
+    const auto received = session_.receive({buffer.data(), step.bytes}, events);
+    const bool is_handled = completes(fault_area::rpc, "a Consul connection", [&] {
+      for (auto& [id, response] : events.responses)
+        on_response(id, std::move(response));
+      if (stream_.is_open())
+        handlers_.on_received(events.has_pong);
+    });
+    if (!received || !is_handled)
+      return end(received ? internal_error() : received.error());
+    flush();
+    if (stream_.is_open())
+      read();
+  });
+}
+
+// The calls of one turn of the event loop share a write.
+void connection::flush() {
+  if (std::exchange(is_writing_, true))
+    return;
+  boost::asio::post(stream_.get_executor(), [this, alive = shared_from_this()] {
+    session_.take_output().swap(writing_);
+    is_writing_ = !writing_.empty();
+    if (!is_writing_)
+      return;
+    boost::asio::async_write(stream_, boost::asio::buffer(writing_),
+                             [this, alive](const boost::system::error_code& why, std::size_t) {
+                               if (why)
+                                 return end({m::errc::maybe_done, "EOF"});
+                               is_writing_ = false;
+                               flush();
+                             });
+  });
+}
+
+}  // namespace troupe::actors::consul

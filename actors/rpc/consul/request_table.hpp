@@ -1,0 +1,99 @@
+// How each request becomes calls of Consul's RPC. The rows are in requests/.
+//
+// A row lists the fields that it handles, separated by spaces, and any other set field is refused.
+// `key=Key` also copies that field to exchange::arguments().
+#pragma once
+
+#include <functional>
+#include <map>
+#include <string>
+#include <string_view>
+#include <unordered_map>
+#include <unordered_set>
+#include <vector>
+
+#include <google/protobuf/message.h>
+
+#include "actors/rpc/consul/wire/values.hpp"
+
+namespace troupe::actors::consul {
+
+class exchange;
+using google::protobuf::Descriptor;
+using google::protobuf::FieldDescriptor;
+using google::protobuf::Message;
+
+// Aborts for a field that does not exist.
+using field_names = std::vector<std::pair<const FieldDescriptor*, std::string>>;
+field_names parse_field_names(const Descriptor& type, std::string_view list);
+
+messages::failure unsupported(std::string_view what);
+
+struct request_row {
+  field_names fields;
+  std::function<void(exchange&, const Message& request, Message& response)> translate;
+};
+
+class request_table {
+ public:
+  // One call, as in exchange::query_into().
+  template <class Request>
+  void query(std::string_view fields, std::string_view method, std::string_view results) {
+    add_query(*Request::descriptor(), fields, method, results);
+  }
+
+  // `Request` may also be a payload of Command, with a CommandResult.
+  template <class Request, class Response>
+  void coded(std::string_view fields, void (*translate)(exchange&, const Request&, Response&)) {
+    rows_[Request::descriptor()] = {
+        parse_field_names(*Request::descriptor(), fields),
+        [translate](exchange& with, const Message& request, Message& response) {
+          translate(with, static_cast<const Request&>(request), dynamic_cast<Response&>(response));
+        }};
+  }
+
+  // Requests and payloads without a counterpart, by name. Users read `feature` in the error.
+  void refuse(std::string_view feature, std::string_view types);
+
+  // The fields of a message that Consul's struct has, by their JSON names. No other can be sent.
+  template <class Struct>
+  void has_fields(std::string_view json_names) {
+    add_fields(*Struct::descriptor(), json_names);
+  }
+
+  bool lists(const Descriptor& type) const {
+    return rows_.contains(&type) || refused_.contains(&type);
+  }
+  messages::result<const request_row*> find(const Descriptor& type) const;
+
+  // The reverse of fill_row(). Internal fields are left out.
+  messages::result<value> encode(const Message& from) const;
+  messages::result<value> encode(const Message& from, const FieldDescriptor& field) const;
+
+ private:
+  void add_query(const Descriptor& type, std::string_view fields, std::string_view method,
+                 std::string_view results);
+  void add_fields(const Descriptor& type, std::string_view json_names);
+  messages::result<value> encode_item(const Message& from, const FieldDescriptor& field,
+                                      int index) const;
+
+  std::unordered_map<const Descriptor*, request_row> rows_;
+  std::unordered_map<const Descriptor*, std::string_view> refused_;
+  std::unordered_set<const FieldDescriptor*> known_fields_;
+};
+
+// Without empty messages, which say nothing.
+bool has_content(const Message& from, const FieldDescriptor& field);
+
+const request_table& consul_requests();
+
+void add_acl_rows(request_table& table);
+void add_catalog_rows(request_table& table);
+void add_certificate_rows(request_table& table);
+void add_kv_rows(request_table& table);
+void add_mesh_rows(request_table& table);
+void add_operator_rows(request_table& table);
+void add_overview_rows(request_table& table);
+void add_prepared_query_rows(request_table& table);
+
+}  // namespace troupe::actors::consul

@@ -1,0 +1,121 @@
+// Writes a message as the Go struct of the same field names.
+#include <array>
+
+#include <boost/endian/conversion.hpp>
+#include <google/protobuf/struct.pb.h>
+
+#include "actors/rpc/consul/request_table.hpp"
+#include "messages/catalog/catalog.pb.h"
+#include "messages/json/json_options.pb.h"
+
+namespace troupe::actors::consul {
+
+namespace {
+
+// Go's binary form: a version, seconds since year 1, nanoseconds, and -1 for UTC.
+std::string go_time_bytes(std::int64_t unix_ns) {
+  constexpr std::int64_t ns_per_s = 1'000'000'000;
+  constexpr std::int64_t unix_epoch_s = 62'135'596'800;
+  std::array<unsigned char, 15> bytes{1};
+  const auto rest = (unix_ns % ns_per_s + ns_per_s) % ns_per_s;
+  boost::endian::store_big_s64(&bytes[1], (unix_ns - rest) / ns_per_s + unix_epoch_s);
+  boost::endian::store_big_s32(&bytes[9], static_cast<std::int32_t>(rest));
+  boost::endian::store_big_s16(&bytes[13], -1);
+  return {bytes.begin(), bytes.end()};
+}
+
+// It stands for its only set field.
+bool is_wrapper(const Descriptor& type) {
+  return type.file() == google::protobuf::Struct::descriptor()->file() ||
+         &type == messages::HeaderValues::descriptor();
+}
+
+}  // namespace
+
+bool has_content(const Message& from, const FieldDescriptor& field) {
+  return field.is_repeated() || field.message_type() == nullptr ||
+         from.GetReflection()->GetMessage(from, &field).ByteSizeLong() > 0;
+}
+
+messages::result<value> request_table::encode(const Message& from) const {
+  const auto& type = *from.GetDescriptor();
+  std::vector<const FieldDescriptor*> fields;
+  from.GetReflection()->ListFields(from, &fields);
+  if (is_wrapper(type))
+    return encode(from, fields.empty() ? *type.field(0) : *fields.front());
+  auto made = object();
+  for (const auto* field : fields) {
+    if (!known_fields_.contains(field)) {
+      if (field->options().GetExtension(messages::internal) || !has_content(from, *field))
+        continue;
+      return unsupported("the field " + field->json_name());
+    }
+    auto member = encode(from, *field);
+    if (!member)
+      return member;
+    made.keys.push_back(field->json_name());
+    made.items.push_back(*std::move(member));
+  }
+  return made;
+}
+
+messages::result<value> request_table::encode(const Message& from,
+                                              const FieldDescriptor& field) const {
+  if (!field.is_repeated())
+    return encode_item(from, field, -1);
+  value made;
+  made.is = field.is_map() ? value::kind::map : value::kind::array;
+  const auto& reflection = *from.GetReflection();
+  for (int i = 0; i < reflection.FieldSize(from, &field); ++i) {
+    const auto* pair = field.is_map() ? &reflection.GetRepeatedMessage(from, &field, i) : nullptr;
+    auto item = pair == nullptr ? encode_item(from, field, i)
+                                : encode(*pair, *field.message_type()->map_value());
+    if (!item)
+      return item;
+    if (pair != nullptr)
+      made.keys.push_back(pair->GetReflection()->GetString(*pair, field.message_type()->map_key()));
+    made.items.push_back(*std::move(item));
+  }
+  return made;
+}
+
+// `index` is -1 for a field that is not repeated.
+messages::result<value> request_table::encode_item(const Message& from,
+                                                   const FieldDescriptor& field, int index) const {
+  using of = google::protobuf::Reflection;
+  const auto& reflection = *from.GetReflection();
+  const auto get = [&](auto single, auto repeated) -> value {
+    return literal(index < 0 ? (reflection.*single)(from, &field)
+                             : (reflection.*repeated)(from, &field, index));
+  };
+  switch (field.cpp_type()) {
+    case FieldDescriptor::CPPTYPE_MESSAGE:
+      return encode(index < 0 ? reflection.GetMessage(from, &field)
+                              : reflection.GetRepeatedMessage(from, &field, index));
+    case FieldDescriptor::CPPTYPE_STRING:
+      return get(&of::GetString, &of::GetRepeatedString);
+    case FieldDescriptor::CPPTYPE_BOOL:
+      return get(&of::GetBool, &of::GetRepeatedBool);
+    case FieldDescriptor::CPPTYPE_INT32:
+      return get(&of::GetInt32, &of::GetRepeatedInt32);
+    case FieldDescriptor::CPPTYPE_UINT32:
+      return get(&of::GetUInt32, &of::GetRepeatedUInt32);
+    case FieldDescriptor::CPPTYPE_UINT64:
+      return get(&of::GetUInt64, &of::GetRepeatedUInt64);
+    case FieldDescriptor::CPPTYPE_FLOAT:
+      return get(&of::GetFloat, &of::GetRepeatedFloat);
+    case FieldDescriptor::CPPTYPE_DOUBLE:
+      return get(&of::GetDouble, &of::GetRepeatedDouble);
+    case FieldDescriptor::CPPTYPE_INT64:
+      if (field.options().GetExtension(messages::notation) == messages::TIME)
+        return value(literal(go_time_bytes(reflection.GetInt64(from, &field))));
+      return get(&of::GetInt64, &of::GetRepeatedInt64);
+    case FieldDescriptor::CPPTYPE_ENUM:
+      break;
+  }
+  if (field.enum_type() == google::protobuf::NullValue_descriptor())
+    return value();
+  return unsupported("the field " + field.json_name());
+}
+
+}  // namespace troupe::actors::consul

@@ -1,0 +1,201 @@
+// ACL resolution, management and login.
+#include <algorithm>
+
+#include "actors/rpc/consul/exchange.hpp"
+#include "messages/acl/built_in.hpp"
+#include "messages/proposal.pb.h"
+#include "storage/acl/read_acl.hpp"
+
+namespace troupe::actors::consul {
+
+namespace {
+
+// One call returns a token with its roles and policies.
+const value& query_token(exchange& with, const std::string& accessor, const std::string& secret) {
+  return with.query("ACL.TokenRead",
+                    object({{"TokenID", accessor.empty() ? secret : accessor},
+                            {"TokenIDType", accessor.empty() ? "secret" : "accessor"},
+                            {"Expanded", true}}));
+}
+
+// As an AclTokens.
+value token_with_sources(const value& response) {
+  auto policies = response["ExpandedPolicies"];
+  // Those that stand for identities were never stored.
+  std::erase_if(policies.items, [](const value& one) { return one["ModifyIndex"].is_zero(); });
+  return object({{"tokens", array(std::vector{response["Token"]})},
+                 {"policies", policies},
+                 {"roles", response["ExpandedRoles"]}});
+}
+
+void read_token(exchange& with, const m::AclTokenGet& request, m::AclTokens& out) {
+  if (const auto& found = query_token(with, request.accessor_id(), with.token());
+      !found["Token"].is_zero())
+    with.decode(token_with_sources(found), out);
+}
+
+// It reports no ACL settings, so the agent's own apply, as for a Consul client.
+void resolve_token(exchange& with, const m::AclRightsQuery& /*request*/, m::AclRights& out) {
+  // A changed policy or role does not raise the token's index.
+  with.limit_wait(with.agent().token_ttl * 9 / 10);
+  auto found = query_token(
+      with, {}, with.token().empty() ? std::string(m::acl::anonymous_secret) : with.token());
+  if (with.recover(m::errc::unauthorized)) {
+    out.mutable_settings()->set_enabled(false);
+    return;
+  }
+  out.set_bootstrapped(true);
+  auto token = found.take("Token");
+  if (token.is_zero() ||
+      (!token["Local"].is_zero() && found["SourceDatacenter"].bytes != with.datacenter()))
+    return;
+  if (found["ResolvedByAgent"].is_zero())
+    return with.fail({m::errc::failed, "the Consul server did not return the token's policies"});
+  if (token["Type"].bytes == "client" || !token["Policies"].is_zero())
+    token.take("Type");  // of a legacy token, where it adds nothing
+  set(found, "Token", std::move(token));
+  m::AclTokens sources;
+  with.decode_strictly(token_with_sources(found), sources);
+  if (with.is_ok())
+    storage::add_acl_rights(std::move(sources), with.datacenter(), out);
+}
+
+void list_tokens(exchange& with, const m::AclTokensQuery& /*request*/, m::AclTokens& out) {
+  auto arguments = with.arguments();
+  set(arguments, "IncludeLocal", true);
+  set(arguments, "IncludeGlobal", true);
+  with.query_into("ACL.TokenList", std::move(arguments), out, "tokens=Tokens");
+}
+
+template <class Rows>
+void read_acl_row(exchange& with, const std::string& kind, Rows& into) {
+  if (const auto& row = with.query("ACL." + kind + "Read", with.arguments())[kind]; !row.is_zero())
+    with.decode(row, *into.Add());
+}
+
+void read_policy(exchange& with, const m::AclPolicyGet& /*request*/, m::AclPolicies& out) {
+  read_acl_row(with, "Policy", *out.mutable_policies());
+}
+
+void read_role(exchange& with, const m::AclRoleGet& /*request*/, m::AclRoles& out) {
+  read_acl_row(with, "Role", *out.mutable_roles());
+}
+
+void read_auth_methods(exchange& with, const m::AclAuthMethodsQuery& request,
+                       m::AclAuthMethods& out) {
+  if (request.name().empty())
+    with.query_into("ACL.AuthMethodList", object(), out, "methods=AuthMethods");
+  else
+    read_acl_row(with, "AuthMethod", *out.mutable_methods());
+}
+
+void read_binding_rules(exchange& with, const m::AclBindingRulesQuery& request,
+                        m::AclBindingRules& out) {
+  if (request.id().empty())
+    with.query_into("ACL.BindingRuleList", with.arguments(), out, "rules=BindingRules");
+  else
+    read_acl_row(with, "BindingRule", *out.mutable_rules());
+}
+
+void log_in(exchange& with, const m::AclLogin& /*request*/, m::AclLoggedIn& out) {
+  auto arguments = object({{"Auth", with.arguments()}});
+  arguments.keys.emplace_back("Token");  // the server refuses a login that carries one
+  arguments.items.push_back(literal(""));
+  with.decode(with.write("ACL.Login", arguments), *out.mutable_token());
+}
+
+void read_replication(exchange& with, const m::AclReplicationQuery& /*request*/,
+                      m::AclReplication& out) {
+  with.decode(with.query("ACL.ReplicationStatus", object()), out);
+}
+
+void set_token(exchange& with, const m::AclTokenSet& command, m::AclToken& out) {
+  auto token = with.encode(command.token());
+  const bool clones = !command.clone_of().empty();
+  if (clones)
+    set(token, "AccessorID", command.clone_of());
+  with.decode(with.write(clones ? "ACL.TokenClone" : "ACL.TokenSet",
+                         object({{"ACLToken", token}, {"Create", command.create()}})),
+              out);
+}
+
+void write_acl(exchange& with, const m::AclWrite& command, m::CommandResult& out) {
+  auto& written = *out.mutable_acl();
+  out.set_done(true);
+  const auto set_row = [&](const std::string& kind, const Message& row, Message& into) {
+    with.decode(with.write("ACL." + kind + "Set", object({{kind, with.encode(row)}})), into);
+  };
+  const auto call = [&](std::string_view method) { with.write(method, with.arguments()); };
+  switch (command.kind_case()) {
+    case m::AclWrite::kBootstrap:
+      if (!command.bootstrap().token().secret_id().empty())
+        with.fail(unsupported("the field BootstrapSecret"));
+      return with.decode(with.write("ACL.BootstrapTokens", object()), *written.mutable_token());
+    case m::AclWrite::kTokenSet:
+      return set_token(with, command.token_set(), *written.mutable_token());
+    case m::AclWrite::kPolicySet:
+      return set_row("Policy", command.policy_set().policy(), *written.mutable_policy());
+    case m::AclWrite::kRoleSet:
+      return set_row("Role", command.role_set().role(), *written.mutable_role());
+    case m::AclWrite::kAuthMethodSet:
+      return set_row("AuthMethod", command.auth_method_set().method(),
+                     *written.mutable_auth_method());
+    case m::AclWrite::kBindingRuleSet:
+      return set_row("BindingRule", command.binding_rule_set().rule(),
+                     *written.mutable_binding_rule());
+    case m::AclWrite::kTokenDelete:
+      return call("ACL.TokenDelete");
+    case m::AclWrite::kPolicyDelete:
+      return call("ACL.PolicyDelete");
+    case m::AclWrite::kRoleDelete:
+      return call("ACL.RoleDelete");
+    case m::AclWrite::kAuthMethodDelete:
+      return call("ACL.AuthMethodDelete");
+    case m::AclWrite::kBindingRuleDelete:
+      return call("ACL.BindingRuleDelete");
+    case m::AclWrite::kLogout:
+      return call("ACL.Logout");
+    default:
+      return with.fail(unsupported("this ACL command"));
+  }
+}
+
+}  // namespace
+
+void add_acl_rows(request_table& table) {
+  table.coded("", resolve_token);
+  table.coded("accessor_id", read_token);
+  table.coded("policy=Policy role=Role service_name=ServiceName auth_method=AuthMethod",
+              list_tokens);
+  table.query<m::AclPoliciesQuery>("", "ACL.PolicyList", "policies=Policies");
+  table.coded("id=PolicyID name=PolicyName", read_policy);
+  table.query<m::AclRolesQuery>("policy=Policy", "ACL.RoleList", "roles=Roles");
+  table.coded("id=RoleID name=RoleName", read_role);
+  table.coded("name=AuthMethodName", read_auth_methods);
+  table.coded("id=BindingRuleID auth_method=AuthMethod", read_binding_rules);
+  table.coded("auth_method=AuthMethod bearer_token=BearerToken meta=Meta", log_in);
+  table.coded("", read_replication);
+  table.coded(
+      "bootstrap token_set policy_set role_set auth_method_set binding_rule_set "
+      "token_delete=TokenID policy_delete=PolicyID role_delete=RoleID "
+      "auth_method_delete=AuthMethodName binding_rule_delete=BindingRuleID logout=Token",
+      write_acl);
+  table.refuse("node revocation or the tokenless agents setting",
+               "AclNodeTrustQuery NodeTrustUpdate");
+  table.refuse("the list of denied requests", "AclRefusalsQuery");
+
+  table.has_fields<m::AclToken>(
+      "AccessorID SecretID Description Policies Roles ServiceIdentities NodeIdentities Local "
+      "AuthMethod ExpirationTime ExpirationTTL CreateTime Hash");
+  table.has_fields<m::AclLink>("ID Name");
+  table.has_fields<m::AclServiceIdentity>("ServiceName Datacenters");
+  table.has_fields<m::AclNodeIdentity>("NodeName Datacenter");
+  table.has_fields<m::AclPolicy>("ID Name Description Rules Datacenters Hash");
+  table.has_fields<m::AclRole>(
+      "ID Name Description Policies ServiceIdentities NodeIdentities Hash");
+  table.has_fields<m::AclAuthMethod>(
+      "Name Type DisplayName Description MaxTokenTTL TokenLocality Config");
+  table.has_fields<m::AclBindingRule>("ID Description AuthMethod Selector BindType BindName");
+}
+
+}  // namespace troupe::actors::consul

@@ -1,0 +1,96 @@
+// Keys, sessions and transactions.
+#include <array>
+
+#include "actors/rpc/consul/exchange.hpp"
+#include "messages/kv/kv.pb.h"
+#include "messages/proposal.pb.h"
+#include "messages/session/session.pb.h"
+#include "messages/txn/txn.pb.h"
+
+namespace troupe::actors::consul {
+
+namespace {
+
+void write_key(exchange& with, const m::KvWrite& command, m::CommandResult& out) {
+  constexpr std::array verbs{"set", "cas", "delete", "delete-cas", "delete-tree", "lock", "unlock"};
+  const auto verb = command.verb();
+  auto arguments = with.arguments();
+  set(arguments, "Op", verbs.at(verb));
+  // Only conditional verbs have a result.
+  out.set_done(with.write("KVS.Apply", std::move(arguments)).bits != 0 || verb == m::KvWrite::SET ||
+               verb == m::KvWrite::DELETE || verb == m::KvWrite::DELETE_TREE);
+}
+
+void create_session(exchange& with, const m::SessionCreate& command, m::CommandResult& out) {
+  out.set_session_id(
+      with.write("Session.Apply",
+                 object({{"Op", "create"}, {"Session", with.encode(command.session())}}))
+          .bytes);
+  out.set_done(true);
+}
+
+void destroy_session(exchange& with, const m::SessionDestroy& /*command*/, m::CommandResult& out) {
+  with.write("Session.Apply", object({{"Op", "destroy"}, {"Session", with.arguments()}}));
+  out.set_done(true);
+}
+
+value transaction_arguments(const exchange& with) {
+  auto operations = with.arguments().take("Ops");
+  for (auto& operation : operations.items) {
+    if (const auto& kv = operation["KV"]; kv.is != value::kind::nil) {
+      auto entry = object({{"Key", kv["Key"]},
+                           {"Value", kv["Value"]},
+                           {"Flags", kv["Flags"]},
+                           {"Session", kv["Session"]},
+                           {"ModifyIndex", kv["Index"]}});
+      set(operation, "KV", object({{"Verb", kv["Verb"]}, {"DirEnt", std::move(entry)}}));
+    }
+  }
+  return object({{"Ops", std::move(operations)}});
+}
+
+void decode_transaction(exchange& with, const value& from, m::TxnOutcome& out) {
+  with.decode(object({{"results", from["Results"]}, {"errors", from["Errors"]}}), out);
+}
+
+void apply_transaction(exchange& with, const m::Txn& /*command*/, m::CommandResult& out) {
+  decode_transaction(with, with.write("Txn.Apply", transaction_arguments(with)),
+                     *out.mutable_txn());
+  out.set_done(out.txn().errors().empty());
+}
+
+void read_in_transaction(exchange& with, const m::TxnRead& /*request*/, m::TxnReadReply& out) {
+  decode_transaction(with, with.query("Txn.Read", transaction_arguments(with)),
+                     *out.mutable_outcome());
+}
+
+}  // namespace
+
+void add_kv_rows(request_table& table) {
+  table.query<m::KvGet>("key=Key", "KVS.Get", "entries=Entries");
+  table.query<m::KvList>("prefix=Key", "KVS.List", "entries=Entries");
+  table.query<m::KvKeys>("prefix=Prefix separator=Seperator", "KVS.ListKeys", "keys=Keys");
+  table.coded("verb entry=DirEnt", write_key);
+  table.has_fields<m::KvEntry>("LockIndex Key Flags Value Session");
+  table.refuse("a stream of KV changes", "KvChangesQuery KvNewsQuery");
+
+  table.query<m::SessionInfo>("id=SessionID", "Session.Get", "sessions=Sessions");
+  table.query<m::SessionRenew>("id=SessionID", "Session.Renew", "sessions=Sessions");
+  table.query<m::SessionList>("", "Session.List", "sessions=Sessions");
+  table.query<m::NodeSessions>("node=Node", "Session.NodeSessions", "sessions=Sessions");
+  table.coded("session", create_session);
+  table.coded("id=ID", destroy_session);
+  table.has_fields<m::Session>(
+      "ID Name Node LockDelay Behavior TTL NodeChecks ServiceChecks Checks");
+  table.has_fields<m::SessionServiceCheck>("ID Namespace");
+
+  table.coded("ops=Ops", apply_transaction);
+  table.coded("ops=Ops", read_in_transaction);
+  table.has_fields<m::TxnOp>("KV Node Service Check");
+  table.has_fields<m::TxnKvOp>("Verb Key Value Flags Index Session");
+  table.has_fields<m::TxnNodeOp>("Verb Node");
+  table.has_fields<m::TxnServiceOp>("Verb Node Service");
+  table.has_fields<m::TxnCheckOp>("Verb Check");
+}
+
+}  // namespace troupe::actors::consul
