@@ -1,6 +1,7 @@
 #include "actors/ca/authority_queries.hpp"
 
 #include "actors/ca/refusal.hpp"
+#include "actors/runtime/side_threads.hpp"
 #include "actors/runtime/spiffe_id.hpp"
 #include "messages/ca/authority_update.hpp"
 #include "messages/ca/ingress_names.hpp"
@@ -78,8 +79,10 @@ std::uint64_t query<m::CaConfigure>::run(const read_transaction& txn, const m::C
   if (request.only_first() && current.modify_index() != 0)
     return index;
   const auto root = storage::signing_root(txn);
-  if (txn.rows_left() == 0 || (!request.has_brought() && !txn.spend(key_generation_rows)))
+  if (txn.rows_left() == 0 || (!request.has_brought() && !txn.spend(key_generation_rows))) {
+    side_threads::keep_priority_once();
     return index;  // it runs again on a worker thread
+  }
   if (!root) {
     refuse(no_root, out);
     return index;

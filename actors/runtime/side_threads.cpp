@@ -18,19 +18,25 @@ constexpr std::size_t running_max = 4;
 constexpr int niceness = 10;
 
 thread_local bool has_waiting_work = false;
+thread_local bool next_gives_way = true;
 
-void carry_out(const std::function<void()>& work) {
+void carry_out(const std::function<void()>& work, bool gives_way) {
   ::pthread_setname_np(::pthread_self(), "worker");  // it has inherited that of its I/O thread
   // On Linux that is the thread's own; refused, it only gives way less.
-  (void)setpriority(PRIO_PROCESS, static_cast<id_t>(gettid()), niceness);
+  if (gives_way)
+    (void)setpriority(PRIO_PROCESS, static_cast<id_t>(gettid()), niceness);
   work();
 }
 
 }  // namespace
 
 void side_threads::run(std::function<void()> work, std::function<void()> done) {
-  waiting_.push_back({std::move(work), std::move(done)});
+  waiting_.push_back({std::move(work), std::move(done), std::exchange(next_gives_way, true)});
   start_next();
+}
+
+void side_threads::keep_priority_once() {
+  next_gives_way = false;
 }
 
 bool side_threads::are_busy() {
@@ -47,7 +53,7 @@ void side_threads::start_next() {
   const auto own = running_.emplace(running_.end());
   try {
     *own = std::thread([this, own, next] {
-      carry_out(next->work);
+      carry_out(next->work, next->gives_way);
       next->work = nullptr;  // what it holds may be large
       to_owner_([this, own, next] { finish(own, next->done); });
     });

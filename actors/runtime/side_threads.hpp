@@ -30,11 +30,15 @@ class side_threads {
   void stop();
   // Whether a computation of the calling thread waits for its turn.
   static bool are_busy();
+  // The calling thread's next piece does not give way. On a busy host the others get a tenth of
+  // their share, which is too little for a rare job with a deadline.
+  static void keep_priority_once();
 
  private:
   struct piece {
     std::function<void()> work;
     std::function<void()> done;
+    bool gives_way = true;
   };
 
   void start_next();
