@@ -88,7 +88,7 @@ failure consul_rpc_failure(std::string_view text) {
       {errc::maybe_done, {R"((connection (?:reset|write timeout)|(?:read|write) tcp \C*))"}},
       {errc::no_path, {"(No path to datacenter)"}},
       {errc::no_server, {"(Remote DC has no server currently reachable)"}},
-      {errc::overloaded, {"(rate limit exceeded[a-z ,]*)"}},
+      {errc::overloaded, {"((?:rate limit exceeded|Rate limit reached)[a-z ,]*)"}},
       {errc::unknown_request, {R"((rpc: can't find (?:method|service) \C*))"}},
       {errc::unauthorized, {"(ACL support disabled)"}},
       {errc::not_found, {R"((Query not found|Intention not found))"}},

@@ -11,6 +11,7 @@
 #include <caf/typed_event_based_actor.hpp>
 
 #include "actors/ca/leaf_core.hpp"
+#include "actors/ca/node_csr.hpp"
 #include "actors/runtime/access_changes.hpp"
 #include "actors/runtime/cancelled.hpp"
 #include "actors/runtime/errors.hpp"
@@ -186,8 +187,10 @@ class leaf_keeper_state {
       waiting.mapped().deliver(to_caf(leaf.error()));
   }
 
-  void have_signed(const order& wanted) {
-    auto made = messages::certificates::make_leaf_request({}, wanted.names);
+  void have_signed(const order& wanted, const std::string& uri = {}) {
+    auto made = wanted.service == this_node
+                    ? make_node_csr(*needs_.own, needs_.datacenter)
+                    : messages::certificates::make_leaf_request({}, wanted.names, uri);
     if (!made)
       return refused(wanted, made.error());
     if (wanted.service == this_node)
@@ -198,7 +201,10 @@ class leaf_keeper_state {
     sign.set_request(std::move(made->request));
     self_->request(needs_.router, timeout_after_hold(sign_margin), std::move(sign))
         .then(
-            [this, wanted, key = std::move(made->key)](m::CaSigned& done) {
+            [this, wanted, uri, key = std::move(made->key)](m::CaSigned& done) {
+              // Consul's servers need the identity in the CSR.
+              if (done.refused_with() != 0 && uri.empty() && !done.leaf().service_uri().empty())
+                return have_signed(wanted, done.leaf().service_uri());
               if (done.refused_with() != 0)
                 return refused(wanted,
                                {static_cast<messages::errc>(done.refused_with()), done.why()});

@@ -22,6 +22,7 @@ struct leaf_keeper_needs {
   std::optional<m::EnrollRequest> own = {};
   // Takes that certificate, and whom the datacenter trusts; unset: this node relies on neither.
   std::function<void(m::OwnCredentials)> keep = {};
+  std::string datacenter = {};
 };
 
 leaf_keeper_actor spawn_leaf_keeper(caf::actor_system& system, leaf_keeper_needs needs);

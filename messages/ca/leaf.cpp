@@ -43,36 +43,41 @@ bool add_address(GENERAL_NAMES* names, const std::string& text) {
 }
 
 // Not by a text that OpenSSL takes apart: the URI holds what somebody called a service.
-bool add_names(X509* certificate, const leaf_terms& terms) {
-  const names_ptr names(GENERAL_NAMES_new());
-  if (names == nullptr || !add_name(names.get(), GEN_URI, ASN1_IA5STRING_new(), terms.uri))
-    return false;
+names_ptr names_in(const leaf_terms& terms) {
+  names_ptr names(GENERAL_NAMES_new());
+  if (names == nullptr ||
+      (!terms.uri.empty() && !add_name(names.get(), GEN_URI, ASN1_IA5STRING_new(), terms.uri)))
+    return nullptr;
   for (const auto& uri : terms.more_uris) {
     if (!add_name(names.get(), GEN_URI, ASN1_IA5STRING_new(), uri))
-      return false;
+      return nullptr;
   }
   for (const auto& name : terms.names) {
     if (!add_name(names.get(), GEN_DNS, ASN1_IA5STRING_new(), name))
-      return false;
+      return nullptr;
   }
   for (const auto& address : terms.addresses) {
     if (!add_address(names.get(), address))
-      return false;
+      return nullptr;
   }
-  // Critical, for there is no subject beside it.
-  return X509_add1_ext_i2d(certificate, NID_subject_alt_name, names.get(), 1, 0) == 1;
+  return names;
 }
 
-bool request_names(X509_REQ* request, const std::vector<std::string>& wanted) {
-  if (wanted.empty())
+bool add_names(X509* certificate, const leaf_terms& terms) {
+  const auto names = names_in(terms);
+  // Critical, for there is no subject beside it.
+  return names != nullptr &&
+         X509_add1_ext_i2d(certificate, NID_subject_alt_name, names.get(), 1, 0) == 1;
+}
+
+bool request_names(X509_REQ* request, const leaf_terms& wanted) {
+  if (wanted.uri.empty() && wanted.names.empty())
     return true;
-  const names_ptr names(GENERAL_NAMES_new());
-  bool done = names != nullptr;
-  for (const auto& name : wanted)
-    done = done && add_name(names.get(), GEN_DNS, ASN1_IA5STRING_new(), name);
+  const auto names = names_in(wanted);
   STACK_OF(X509_EXTENSION)* extensions = nullptr;
-  done = done && X509V3_add1_i2d(&extensions, NID_subject_alt_name, names.get(), 0, 0) == 1 &&
-         X509_REQ_add_extensions(request, extensions) == 1;
+  const bool done = names != nullptr &&
+                    X509V3_add1_i2d(&extensions, NID_subject_alt_name, names.get(), 0, 0) == 1 &&
+                    X509_REQ_add_extensions(request, extensions) == 1;
   sk_X509_EXTENSION_pop_free(extensions, X509_EXTENSION_free);
   return done;
 }
@@ -126,12 +131,14 @@ std::string serial_text(std::uint64_t number) {
 }  // namespace
 
 result<leaf_request> make_leaf_request(const std::string& kept_key,
-                                       const std::vector<std::string>& names) {
+                                       const std::vector<std::string>& names,
+                                       const std::string& uri,
+                                       const std::vector<std::string>& addresses) {
   ERR_clear_error();
   const auto key = kept_key.empty() ? key_ptr(EVP_EC_gen("P-256")) : read_key(kept_key);
   const request_ptr asked(X509_REQ_new());
   if (key == nullptr || asked == nullptr || X509_REQ_set_pubkey(asked.get(), key.get()) != 1 ||
-      !request_names(asked.get(), names) ||
+      !request_names(asked.get(), {uri, names, addresses}) ||
       X509_REQ_sign(asked.get(), key.get(), EVP_sha256()) <= 0)
     return openssl_failure("creating a CSR");
   auto pem = key_pem(key.get());

@@ -10,7 +10,7 @@
 #include "actors/rpc/consul/connection.hpp"
 #include "actors/rpc/consul/dial.hpp"
 #include "actors/rpc/consul/server_standing.hpp"
-#include "actors/rpc/consul/snapshots.hpp"
+#include "actors/rpc/consul/transfers.hpp"
 #include "actors/rpc/request_type.hpp"
 #include "actors/rpc/transport/failures.hpp"
 #include "actors/rpc/transport/link_failure.hpp"
@@ -50,7 +50,7 @@ struct open_request {
 
 class translator : public std::enable_shared_from_this<translator> {
  public:
-  translator(io_thread& home, local_agent agent, snapshot_server server,
+  translator(io_thread& home, local_agent agent, transfer_server server,
              std::function<bool()> has_troupe_server)
       : home_(home),
         agent_(std::move(agent)),
@@ -286,7 +286,7 @@ class translator : public std::enable_shared_from_this<translator> {
 
   io_thread& home_;
   local_agent agent_;
-  snapshot_server server_;
+  transfer_server server_;
   std::function<bool()> has_troupe_server_;
   std::shared_ptr<connection> connection_;
   server_standing standing_;
@@ -334,7 +334,7 @@ class consul_protocol final : public link::foreign_protocol {
       io_thread& home, const link::peer_link_needs& needs,
       std::unique_ptr<net::byte_stream> stream) const override {
     auto state = std::make_shared<translator>(
-        home, agent_, snapshot_server{needs.plan(), uses_tls_}, needs.has_troupe_server);
+        home, agent_, transfer_server{needs.plan(), uses_tls_}, needs.has_troupe_server);
     state->start(std::move(stream));
     return std::make_unique<consul_channel>(std::move(state));
   }

@@ -12,8 +12,8 @@
 namespace troupe::actors::link {
 
 inline constexpr std::string_view consul_is_incompatible =
-    "Consul and troupe agents cannot share a datacenter or federate; see \"Migrating from Consul\" "
-    "in the manual";
+    "a troupe server can neither serve Consul's agents nor federate with them; see \"Migrating "
+    "from Consul\" in the manual";
 
 // Consul opens a connection with one byte for its type: Raft, TLS, multiplexed, snapshot, TLS for
 // auto_encrypt, or gRPC.

@@ -5,7 +5,6 @@
 
 #include <boost/asio/io_context.hpp>
 
-#include "actors/rpc/transport/consul_peers.hpp"
 #include "actors/rpc/transport/frame_channel.hpp"
 #include "actors/rpc/transport/greeting.hpp"
 #include "actors/rpc/transport/link_failure.hpp"
@@ -55,10 +54,6 @@ result<Enrolled> enroll_at(dial_plan plan, const messages::EnrollRequest& reques
   nanoseconds round_trip{0};
   plan.on_connected = [&](nanoseconds measured) { round_trip = measured; };
   dial(io, plan, [&](result<connected> made) {
-    // Without gossip, the peer's program is unknown. Consul ends a TLS handshake like this.
-    if (!made && made.error().reason == messages::error_reason::handshake_rejected)
-      return end(failure{errc::io, made.error().detail + " (does this server run Consul? " +
-                                       std::string(consul_is_incompatible) + ")"});
     if (!made)
       return end(made.error());
     channel =

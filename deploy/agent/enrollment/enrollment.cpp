@@ -12,9 +12,11 @@
 #include <fcntl.h>
 #include <netdb.h>
 
+#include "actors/ca/node_csr.hpp"
 #include "actors/gossip_member/serf/key_operations.hpp"
 #include "actors/gossip_member/wire/keyring.hpp"
 #include "actors/net/tls_stream.hpp"
+#include "actors/rpc/consul/transfers.hpp"
 #include "actors/rpc/transport/enrolling.hpp"
 #include "actors/runtime/backoff.hpp"
 #include "actors/runtime/failed_sync.hpp"
@@ -94,8 +96,10 @@ agent_config current_config(const agent_config& started_with) {
 }
 
 // The same key for every try, also after a restart: a token counts whom it was good for.
-result<certificates::leaf_request> request_with_kept_key(const credential_files& own) {
-  auto made = certificates::make_leaf_request(storage::read_small_file(own.asking_key));
+result<certificates::leaf_request> request_with_kept_key(const agent_config& config) {
+  const credential_files own(config.data_dir);
+  auto made = actors::make_node_csr(enrollment_request(config), config.datacenter,
+                                    storage::read_small_file(own.asking_key));
   if (!made)
     return made;
   std::error_code ignored;
@@ -222,6 +226,9 @@ result<messages::Enrolled> ask_each(const agent_config& config,
     for (const auto& place : *places) {
       plan.to = place;
       auto enrolled = actors::link::enroll_at(plan, request);
+      // Without gossip, the server's program is unknown. Consul ends a handshake like this.
+      if (!enrolled && enrolled.error().reason == messages::error_reason::handshake_rejected)
+        enrolled = actors::consul::enroll_at(plan, request, enrolled.error());
       if (enrolled)
         return enrolled;
       last = with_detail(enrolled.error(),
@@ -273,7 +280,7 @@ result<enrollment_attempt> prepare_attempt(const agent_config& config) {
   const auto id = node_id(config, config.data_dir);
   const auto by = introduction_of(config);
   const auto stream = by ? stream_of(config, *by) : result<net::stream_maker>(by.error());
-  const auto own = request_with_kept_key(credential_files(config.data_dir));
+  const auto own = request_with_kept_key(config);
   if (!id || !stream || !own)
     return !id ? id.error() : !stream ? stream.error() : own.error();
   actors::agent_tokens tokens;

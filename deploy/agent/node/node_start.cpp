@@ -132,6 +132,7 @@ void agent_actors::start_leaves() {
   needs.router = rpc.own_routers.front();
   needs.random_seed = actors::random_seed();
   needs.access = security.access;
+  needs.datacenter = config.datacenter;
   if (config.enrollment.wanted)
     needs.own = enrollment_request(config);
   if (config.enrollment.gives_certificates())

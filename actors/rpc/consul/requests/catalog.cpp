@@ -78,7 +78,9 @@ void deregister_node(exchange& with, const m::DeregisterRequest& /*command*/,
 }
 
 void update_coordinate(exchange& with, const m::UpdateCoordinate& request, m::Done& /*out*/) {
-  with.write("Coordinate.Update", with.encode(request.entry()));
+  auto arguments = with.encode(request.entry());
+  set(arguments, "Coord", with.encode(request.entry().coord()));  // nil would crash the server
+  with.write("Coordinate.Update", std::move(arguments));
 }
 
 void map_datacenters(exchange& with, const m::DatacenterMapsQuery& /*request*/,

@@ -1,4 +1,4 @@
-#include "actors/rpc/consul/snapshots.hpp"
+#include "actors/rpc/consul/transfers.hpp"
 
 #include <fstream>
 #include <map>
@@ -12,6 +12,7 @@
 
 #include "actors/net/async_stream.hpp"
 #include "actors/rpc/consul/dial.hpp"
+#include "actors/rpc/consul/requests/certificates.hpp"
 #include "messages/legacy_errors.hpp"
 
 namespace troupe::actors::consul {
@@ -21,32 +22,37 @@ namespace {
 using boost::system::error_code;
 
 constexpr std::size_t snapshot_piece_bytes = std::size_t{256} << 10;
-constexpr std::chrono::hours snapshot_server_timeout{1};
+constexpr std::chrono::hours transfer_server_timeout{1};
 constexpr std::chrono::minutes snapshot_caller_timeout{2};
 
-// Sends the arguments and any file, half-closes, and receives a header and any snapshot.
-class snapshot_transfer : public std::enable_shared_from_this<snapshot_transfer> {
+std::string snapshot_request(const transfer_server& server, const m::RequestContext& context,
+                             value arguments) {
+  set(arguments, "Datacenter",
+      context.datacenter().empty() ? server.plan.own.datacenter() : context.datacenter());
+  set(arguments, "Token", context.this_node() ? context.agent_token() : context.token());
+  return to_bytes(arguments);
+}
+
+// Sends the arguments and any file, half-closes, and receives a header and a body.
+class stream_transfer : public std::enable_shared_from_this<stream_transfer> {
  public:
   using handler = std::function<void(m::result<m::ArchivePiece>)>;
 
-  snapshot_transfer(boost::asio::io_context& io, std::string name)
+  stream_transfer(boost::asio::io_context& io, std::string name)
       : io_(io), timer_(io), name_(std::move(name)) {}
 
-  void start(const snapshot_server& server, const m::RequestContext& context, value arguments,
+  void start(const transfer_server& server, connection_type type, std::string request,
              handler done) {
     done_ = std::move(done);
-    set(arguments, "Datacenter",
-        context.datacenter().empty() ? server.plan.own.datacenter() : context.datacenter());
-    set(arguments, "Token", context.this_node() ? context.agent_token() : context.token());
-    buffer_ = to_bytes(arguments);
+    buffer_ = std::move(request);
     auto plan = server.plan;
     plan.time = std::chrono::seconds{10};
-    dial(io_, plan, connection_type::snapshot, server.uses_tls,
+    dial(io_, plan, type, server.uses_tls,
          [this, alive = shared_from_this()](m::result<link::connected> made) {
            if (!made)
-             return finish(m::failure{m::errc::not_sent, made.error().detail});
+             return finish(m::failure{m::errc::not_sent, made.error().detail, made.error().reason});
            stream_ = std::make_unique<net::async_stream>(io_, std::move(made->stream));
-           close_after(snapshot_server_timeout);
+           close_after(transfer_server_timeout);
            write();
          });
   }
@@ -96,8 +102,7 @@ class snapshot_transfer : public std::enable_shared_from_this<snapshot_transfer>
           if (auto taken = take_header(); !taken)
             return finish(taken.error());
           if (why && (why != boost::asio::error::eof || !meta_))
-            return finish(
-                m::failure{m::errc::io, "the snapshot transfer has failed: " + why.message()});
+            return finish(m::failure{m::errc::io, "the transfer has failed: " + why.message()});
           if (!why && (!meta_ || received_.size() < snapshot_piece_bytes))
             return read();
           m::ArchivePiece piece;
@@ -117,7 +122,7 @@ class snapshot_transfer : public std::enable_shared_from_this<snapshot_transfer>
       return size ? m::result<void>() : size.error();
     const auto head = m::msgpack::decoder(received_.substr(0, *size)).next();
     if (!head || (*head)["Error"].is != value::kind::bytes)
-      return m::failure{m::errc::io, "malformed snapshot response"};
+      return m::failure{m::errc::io, "malformed response"};
     if (!(*head)["Error"].is_zero())
       return m::consul_rpc_failure((*head)["Error"].bytes);
     received_.erase(0, *size);
@@ -145,13 +150,31 @@ class snapshot_transfer : public std::enable_shared_from_this<snapshot_transfer>
   std::uint64_t offset_ = 0;
 };
 
+// For a response of one piece. `upload` may be empty.
+call_result transfer_now(const transfer_server& server, connection_type type, std::string request,
+                         const std::string& upload) {
+  boost::asio::io_context io;
+  const auto transfer = std::make_shared<stream_transfer>(io, "");
+  transfer->upload.open(upload, std::ios::binary);
+  if (!upload.empty() && !transfer->upload)
+    return m::failure{m::errc::io, "cannot open " + upload};
+  call_result outcome = m::failure{m::errc::io, "i/o timeout"};
+  transfer->start(server, type, std::move(request),
+                  [&](const m::result<m::ArchivePiece>& response) {
+                    outcome = response ? call_result(response->data()) : response.error();
+                    io.stop();
+                  });
+  io.run_for(upload.empty() ? server.plan.time : transfer_server_timeout);
+  return outcome;
+}
+
 }  // namespace
 
-void read_snapshot(boost::asio::io_context& io, const snapshot_server& server,
+void read_snapshot(boost::asio::io_context& io, const transfer_server& server,
                    const m::ReadArchive& request,
                    std::function<void(m::result<m::ArchivePiece>)> done) {
   // Shared by all links, since the router may send the next piece's request to another one.
-  thread_local std::map<std::string, std::weak_ptr<snapshot_transfer>> downloads;
+  thread_local std::map<std::string, std::weak_ptr<stream_transfer>> downloads;
   thread_local std::uint64_t last_download = 0;
   std::erase_if(downloads, [](const auto& one) { return one.second.expired(); });
   if (const auto found = downloads.find(request.archive()); found != downloads.end())
@@ -159,25 +182,37 @@ void read_snapshot(boost::asio::io_context& io, const snapshot_server& server,
   if (!request.archive().empty())
     return done(m::failure{m::errc::failed, "the snapshot download has expired"});
   const auto name = std::to_string(++last_download);
-  const auto transfer = std::make_shared<snapshot_transfer>(io, name);
+  const auto transfer = std::make_shared<stream_transfer>(io, name);
   downloads[name] = transfer;
-  transfer->start(server, request.context(), object({{"AllowStale", request.stale()}}),
-                  std::move(done));
+  transfer->start(
+      server, connection_type::snapshot,
+      snapshot_request(server, request.context(), object({{"AllowStale", request.stale()}})),
+      std::move(done));
 }
 
-m::result<void> restore_snapshot(const snapshot_server& server, const m::RestoreArchive& request) {
-  boost::asio::io_context io;
-  const auto transfer = std::make_shared<snapshot_transfer>(io, "");
-  transfer->upload.open(request.path(), std::ios::binary);
-  m::result<void> outcome = m::failure{m::errc::io, "cannot open the uploaded snapshot"};
-  if (transfer->upload)
-    transfer->start(server, request.context(), object({{"Op", 1}}),
-                    [&](const m::result<m::ArchivePiece>& response) {
-                      outcome = response ? m::result<void>() : response.error();
-                      io.stop();
-                    });
-  io.run();
-  return outcome;
+m::result<void> restore_snapshot(const transfer_server& server, const m::RestoreArchive& request) {
+  const auto sent = transfer_now(server, connection_type::snapshot,
+                                 snapshot_request(server, request.context(), object({{"Op", 1}})),
+                                 request.path());
+  return sent ? m::result<void>() : sent.error();
+}
+
+m::result<m::Enrolled> enroll_at(const link::dial_plan& plan, const m::EnrollRequest& request,
+                                 const m::failure& rejected) {
+  if (request.server() || !request.intro_token().empty())
+    return m::failure{m::errc::io, rejected.detail +
+                                       " (does this server run Consul? Then use auto_encrypt or "
+                                       "certificate files, not auto_config or a join token)"};
+  const auto arguments = object({{"Datacenter", plan.own.datacenter()},
+                                 {"Token", request.context().token()},
+                                 {"CSR", csr_pem(request.request())}});
+  const auto response = transfer_now({plan, true}, connection_type::auto_encrypt,
+                                     encode_call("AutoEncrypt.Sign", arguments), {});
+  if (!response && response.error().code == m::errc::io)
+    return m::failure{m::errc::io,
+                      rejected.detail + "; by Consul's RPC: " + response.error().detail};
+  const auto body = response ? m::msgpack::decoder(*response).next() : response.error();
+  return body ? read_enrollment((*body)["IssuedCert"], (*body)["ConnectCARoots"]) : body.error();
 }
 
 }  // namespace troupe::actors::consul
