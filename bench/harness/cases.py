@@ -5,7 +5,7 @@ from dataclasses import dataclass, field
 from functools import partial
 from typing import Any
 
-from . import changing, lifecycle, repeated, watching
+from . import changing, lifecycle, repeated, typical_host, watching
 from .agents import Agent
 from .cluster import Cluster, Setup
 from .measuring import Load
@@ -107,6 +107,11 @@ FANOUT = [
     Case("fanout-small", lambda turn: watching.fanout(turn, turn.cluster.small), per_agent("10")),
     Case("fanout-large", lambda turn: watching.fanout(turn, turn.cluster.large), per_agent("{size}"), WATCHES),
 ]
+HOST_ROWS = {"client_us": "A typical host, client CPU per second", "server_us": "The same, server CPU", "megabytes": "The same, memory"}
+TRIAL = [
+    Case("trial-host", typical_host.steady_load, HOST_ROWS),
+    Case("trial-watch", lambda turn: watching.fanout(turn, turn.cluster.large), per_agent("{size}")),
+]
 STEP = "Replace an instance under watches and DNS"
 DEPLOYMENT = [
     Case("rolling", watching.deployment, {"server_us": f"{STEP}, server CPU", "client_us": f"{STEP}, client CPU"} | latency(STEP), WATCHES)
@@ -155,6 +160,7 @@ GROUPS = {
     "datacenter": Group("Three servers", THREE, ["plain", "secure"], DATACENTER),
     "leadership": Group("Failover", THREE, ["plain", "secure", "default-timing"], LEADERSHIP),
     "between_datacenters": Group("Between datacenters", Setup(remote=True), ["plain"], BETWEEN_DATACENTERS),
+    "trial": Group("Clients of the baseline's server", Setup(clients=5, instances=1, baseline_servers=True), ["secure"], TRIAL, False),
     "access_control": Group("The cost of ACLs", Setup(clients=1), ["plain", "acl"], ACCESS_CONTROL, False),
     "sealed": Group("The cost of TLS", Setup(servers=3), ["plain", "tls"], TLS, False),
     "state_checks": Group("State checks", Setup(3, listed_keys=100, state_check_interval="0s"), ["plain", "hashing"], STATE_CHECKS, False),

@@ -36,6 +36,7 @@ class Setup:
     state_check_interval: str = ""  # Consul lacks this setting
     instances: int = 0  # of the service "api", in multiples of --size
     listed_keys: int = 0  # under "list/", likewise
+    baseline_servers: bool = False  # only the clients differ
 
 
 def tls_settings(program: str, folder: pathlib.Path) -> dict[str, Any]:
@@ -49,7 +50,9 @@ def tls_settings(program: str, folder: pathlib.Path) -> dict[str, Any]:
 
 
 class Cluster:
-    def __init__(self, program: str, setup: Setup, size: int, parent: pathlib.Path, stack: contextlib.ExitStack) -> None:
+    def __init__(self, programs: list[str], setup: Setup, size: int, parent: pathlib.Path, stack: contextlib.ExitStack) -> None:
+        """`programs` are the one to measure, and the baseline."""
+        program, self.server_program = programs[0], programs[-1 if setup.baseline_servers else 0]
         self.program, self.setup, self.size, self.folder = program, setup, size, scratch_folder(stack, parent)
         self.token = CLIENT_TOKEN if setup.acl else ""
         self.small, self.large = Service("web", 10), Service("api", setup.instances * size)
@@ -77,7 +80,9 @@ class Cluster:
 
     def start(self, stack: contextlib.ExitStack, **more: Any) -> Agent:
         ports = {"serf_wan": free_port()} if self.setup.remote else {}
-        return Agent(self.program, stack, self.folder, ports=ports, **self.settings, **more)
+        return Agent(
+            self.server_program if more.get("server", True) else self.program, stack, self.folder, ports=ports, **self.settings, **more
+        )
 
     def start_servers(self, stack: contextlib.ExitStack) -> list[Agent]:
         """One after the other, so that no join has to be retried."""

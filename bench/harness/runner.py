@@ -46,7 +46,8 @@ class Runner:
 
         def start(key: tuple[Setup, int]) -> None:
             self.lifetimes[key] = self.stack.enter_context(contextlib.ExitStack())
-            self.clusters[key] = Cluster(self.options.programs[key[1]], key[0], self.options.size, self.options.dir, self.lifetimes[key])
+            programs = self.options.programs[key[1] :]
+            self.clusters[key] = Cluster(programs, key[0], self.options.size, self.options.dir, self.lifetimes[key])
 
         with ThreadPoolExecutor() as pool:
             list(pool.map(start, wanted - self.clusters.keys()))

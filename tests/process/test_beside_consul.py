@@ -30,6 +30,7 @@ def bench(*arguments, status=0):
         ("fanout,deployment", "plain", 9),
         ("remote-get,remote-stall", "plain", 4),
         ("lone", "secure", 2),
+        ("trial-host", "secure", 3),
         ("failover,elections", "default-timing", 2),
         ("checked-put", "hashing", 2),
     ],
@@ -63,7 +64,7 @@ def test_an_incomplete_or_failed_response_fails_the_load(monkeypatch, tmp_path):
     from harness import agents, changing, cluster, measuring, repeated
 
     with contextlib.ExitStack() as stack:
-        running = cluster.Cluster(str(BINARY), cluster.Setup(instances=1), 40, tmp_path, stack)
+        running = cluster.Cluster([str(BINARY)], cluster.Setup(instances=1), 40, tmp_path, stack)
         turn = measuring.Round(running, running.leader(), 0.01)
         for n in 1, 2:
             turn.target.request("/v1/catalog/deregister", running.large.node(n))
