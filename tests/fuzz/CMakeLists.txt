@@ -38,8 +38,11 @@ troupe_fuzz(cloud LINK troupe_messages troupe_agent
   SOURCES ${snapshots}/aws_*.cpp ${snapshots}/s3_bucket.cpp deploy/agent/cloud_join/*.cpp
   INSTRUMENT actors/net/http_client/retries.cpp actors/runtime/target_url.cpp messages/go_compat/go_time.cpp)
 
+troupe_fuzz(consul_rpc LINK troupe_protocols troupe_messages
+  INSTRUMENT actors/rpc/consul/wire/*.cpp messages/msgpack/*.cpp)
+
 troupe_fuzz(consul_snapshot LINK troupe_storage
-  INSTRUMENT storage/consul_snapshot/*.cpp)
+  INSTRUMENT messages/msgpack/*.cpp storage/consul_snapshot/*.cpp)
 
 troupe_fuzz(credentials LINK troupe_messages troupe_config_text troupe_gateway
   SOURCES actors/mesh_proxy/retry_hint_core.cpp actors/net/client_hello_core.cpp actors/peering/identity.cpp
