@@ -11,6 +11,7 @@ from support.access import DENY, ROOT, ask, made, run
 from support.agent import wait_for
 from support.mesh_traffic import Mesh, api, set_health, wait_for_ca
 from support.problems import all_clear, problem
+from support.sidecar_hosts import kill_hosts
 from support.sites import site
 
 pytestmark = pytest.mark.safety
@@ -123,6 +124,18 @@ def test_a_sidecar_leaves_discovery_only_if_it_fails(agents, tmp_path, is_hosted
             wait_for(lambda: "again with a valid token." in run(client, "troubleshoot proxy", "-sidecar-for=web").stdout, what="the remedy")
             end(server, node)
             problem(client, "task", Subject="Reading the central configuration", Detail="ACL not found")
+
+
+def test_the_remedy_for_a_hosted_sidecar_whose_token_ended_before_its_first_configuration(agents, tmp_path):
+    server, client, _ = start(agents)
+    token = service_token(server)
+    with contextlib.closing(Mesh(tmp_path)) as mesh:
+        mesh.service(client, "web", token=token["SecretID"], hosted=True, start=False)
+        client.kill()
+        kill_hosts(client.data_dir)
+        end(server, token)
+        client.start()
+        wait_for(lambda: "again with a valid token." in run(client, "troubleshoot proxy", "-sidecar-for=web").stdout, 30, what="the remedy")
 
 
 @pytest.mark.parametrize("seed", range(int(os.environ.get("GUARD_RUNS", "2"))))

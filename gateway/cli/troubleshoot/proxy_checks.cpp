@@ -165,6 +165,10 @@ void check_origin(const messages::ProxyConfig& config, diagnosis& to) {
     to.skip("The running proxy's configuration and permissions",
             "Use the proxy's token, or one that may also read all services and nodes, and for a "
             "gateway the mesh.");
+  else if (config.inspected() == "absent" && messages::is_hosted(config.service()))
+    to.fail("The hosted sidecar has not received its first configuration",
+            "The agent's log says why. If its token is invalid, register the service again with a "
+            "valid token.");
   else if (config.inspected() == "absent")
     to.fail("It has not fetched its configuration from this agent",
             "Start it. If it runs, check its token and the agent's address.");
