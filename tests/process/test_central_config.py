@@ -53,7 +53,7 @@ def test_a_sidecar_follows_the_entries_with_its_own_token(server):
     wait_for(lambda: in_catalog(server)["ServiceProxy"]["Config"].get("protocol") == "http", what="the catalog")
 
     call(server, "PUT", "agent/service/register", {"Name": "web", "Port": 81}, token)  # persists the sidecar again
-    persisted = "".join(file.read_text() for file in (server.data_dir / "services").iterdir())
+    persisted = "".join(file.read_text() for file in (server.data_dir / "services").glob("?" * 64))
     assert '"own"' in persisted
     assert '"central"' not in persisted
     for entry in ("proxy-defaults/global", "service-defaults/web", "service-defaults/db"):

@@ -104,7 +104,7 @@ def test_conflicts_that_an_older_release_stored_stop_only_hosted_proxies(agents,
     entry(agent, "proxy-defaults", "global", Config={"envoy_prometheus_bind_addr": f":{port}"})
     agent.stop()
     (agent.data_dir / "ports.json").unlink(missing_ok=True)
-    for file in (agent.data_dir / "services").iterdir():
+    for file in (agent.data_dir / "services").glob("?" * 64):
         file.write_text(file.read_text().replace(f":{other}", f":{port}").replace(f":{unused}", f":{process.to['testdb']}"))
     agent.start()
     served_by(port, testdb)

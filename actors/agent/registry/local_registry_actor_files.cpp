@@ -122,6 +122,11 @@ void local_registry_state::restore_services() {
     fail_to_restore(kept.io_error);
   for (const auto& warning : kept.warnings)
     log::warn("agent: skipped a persisted service or check file: {}", warning);
+  if (!kept.write_error.empty())
+    log::warn(
+        "agent: failed to update the persisted services and checks; correct this and restart "
+        "before switching to Consul: {}",
+        kept.write_error);
   restore_ports(std::move(kept.ports));
   for (const auto& service : kept.services)
     restore_service(service);

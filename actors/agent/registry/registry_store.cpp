@@ -4,9 +4,12 @@
 #include <array>
 #include <cerrno>
 #include <charconv>
+#include <cstdio>
 #include <cstring>
+#include <map>
 #include <set>
 #include <system_error>
+#include <tuple>
 #include <utility>
 
 #include <fcntl.h>
@@ -16,7 +19,9 @@
 #include <unistd.h>
 
 #include "actors/agent/registry/consul_files.hpp"
+#include "actors/agent/registry/service_validation.hpp"
 #include "actors/runtime/failed_sync.hpp"
+#include "messages/json/json_writer.hpp"
 #include "messages/limits.hpp"
 #include "storage/data_dir/data_directory.hpp"
 
@@ -33,6 +38,8 @@ using storage::owned_descriptor;
 constexpr std::string_view unfinished_suffix = ".tmp";
 // More than a log entry: JSON escapes, and the catalog does not get a check's request body.
 constexpr std::size_t record_file_bytes_max = messages::limits::request_body_bytes_max;
+// The ID of no service, so every start of Consul deletes its marker.
+constexpr std::string_view start_marker_id = "_troupe";
 
 failure io_failure(const char* what, const fs::path& path) {
   return {errc::io, std::string(what) + " " + path.string() + ": " + std::strerror(errno)};
@@ -80,11 +87,10 @@ class replacement {
   replacement(const replacement&) = delete;
   replacement& operator=(const replacement&) = delete;
 
-  result<void> write(const fs::path& path, const google::protobuf::Message& message) {
-    std::string text;
-    const auto made = google::protobuf::util::MessageToJsonString(message, &text);
-    if (!made.ok())
-      return failure{errc::failed, "cannot write " + path.string() + " as JSON"};
+  result<void> write(const fs::path& path, const result<std::string>& content) {
+    if (!content)
+      return content.error();
+    const auto& text = *content;
     if (text.size() > record_file_bytes_max)
       return failure{errc::too_large,
                      "The definition is too large to persist: " + std::to_string(text.size()) +
@@ -145,11 +151,26 @@ result<std::string> read_whole(const fs::path& path) {
   }
 }
 
-result<void> replace_file(const fs::path& path, const google::protobuf::Message& message,
-                          bool durable) {
+result<void> replace_file(const fs::path& path, const result<std::string>& text, bool durable) {
   replacement file(durable);
-  auto written = file.write(path, message);
+  auto written = file.write(path, text);
   return report_write(path, written ? file.finish() : written);
+}
+
+bool is_file_absent(const fs::path& path) {
+  std::error_code error;
+  return !fs::exists(path, error) && !error;
+}
+
+// An empty entry in Consul's cache. Its start deletes those of the services that it has not loaded.
+result<void> ensure_marker(const fs::path& path, std::string_view service_id) {
+  if (!is_file_absent(path))
+    return {};
+  std::error_code ignored;  // the write reports it
+  fs::create_directory(path.parent_path(), ignored);
+  std::string text;
+  messages::json_writer(text).begin_object().key("ServiceID").text(service_id).end_object();
+  return replace_file(path, text, true);
 }
 
 template <class Message>
@@ -186,27 +207,32 @@ std::vector<fs::path> files_in(const fs::path& folder, std::string& io_error) {
   return files;
 }
 
-template <class Message, class Id>
-std::vector<Message> load_folder(const fs::path& folder, Id id_of,
-                                 Message (*read_consuls)(const std::string& text),
-                                 stored_definitions& report) {
-  std::vector<Message> messages;
+template <class File, class Id>
+std::map<std::string, File> load_folder(const fs::path& folder, Id id_of,
+                                        result<File> (*parse)(const std::string& text),
+                                        stored_definitions& report) {
+  std::map<std::string, File> files;
   for (const auto& path : files_in(folder, report.io_error)) {
-    auto message = load_message<Message>(path);
-    if (message && id_of(*message).empty()) {
-      const auto text = read_whole(path);
-      message = text ? result<Message>(read_consuls(*text)) : text.error();
+    const auto text = read_whole(path);
+    auto file = text ? parse(*text) : result<File>(text.error());
+    const std::string id = file ? id_of(file->kept) : "";
+    const auto proper = folder / file_name(id);
+    if (!file && file.error().code == errc::io) {
+      report.io_error = file.error().detail;
+    } else if (id.empty()) {
+      report.warnings.push_back(path.string() + ": " + (file ? "missing ID" : file.error().detail));
+    } else if (path != proper && !is_file_absent(proper)) {
+      report.warnings.push_back(path.string() + ": superseded by " + proper.string());
+    } else {
+      std::error_code ignored;
+      file->modified = fs::last_write_time(path, ignored);
+      // Older Consul versions name files by MD5, and a deregistration would miss those.
+      if (path != proper && ::rename(path.c_str(), proper.c_str()) != 0)
+        report.write_error = io_failure("renaming", path).detail;
+      files.emplace(id, *std::move(file));
     }
-    if (!message && message.error().code == errc::io)
-      report.io_error = message.error().detail;
-    else if (!message)
-      report.warnings.push_back(message.error().detail);
-    else if (id_of(*message).empty())
-      report.warnings.push_back(path.string() + ": missing ID");
-    else
-      messages.push_back(*std::move(message));
   }
-  return messages;
+  return files;
 }
 
 const std::string& string_field(const google::protobuf::Struct& document, const char* name) {
@@ -228,7 +254,7 @@ bool registry_store::may_have_files(const fs::path& data_dir) {
   for (const auto& folder : {store.services_, store.checks_}) {
     std::error_code error;
     for (fs::directory_iterator each(folder, error), end; each != end; each.increment(error)) {
-      if (each->path() != store.states_)
+      if (each->path() != store.states_ && each->path() != store.services_ / "configs")
         return true;
     }
     if (error && error != std::errc::no_such_file_or_directory &&
@@ -251,38 +277,80 @@ result<registry_store> registry_store::open(const fs::path& data_dir) {
 
 result<void> registry_store::save(const messages::KeptService& service,
                                   const std::vector<messages::KeptCheck>& checks) const {
-  // The service takes its place last: a check without one is passed over at the next start.
+  const auto& definition = service.service();
+  const auto& sidecar = definition.connect().sidecar_service();
+  result<void> written;
+  for (const auto* each : {&definition, &sidecar}) {
+    if (written && consul_may_reject(*each))
+      written = ensure_marker(marker_path(each->id()), each->id());
+  }
+  if (written && !sidecar.id().empty())
+    written = ensure_marker(marker_path(start_marker_id), start_marker_id);
+  // The service takes its place last: a check or sidecar without one is dropped at the next start.
   replacement files(true);
-  const auto path = services_ / file_name(service.service().id());
-  auto written = files.write(path, service);
+  const auto path = services_ / file_name(definition.id());
+  if (written)
+    written = files.write(path, service_file_text(service));
+  if (written && !sidecar.id().empty())
+    written = files.write(services_ / file_name(sidecar.id()), sidecar_file_text(service));
   for (std::size_t i = 0; i < checks.size() && written; ++i)
-    written = files.write(checks_ / file_name(checks[i].check().id()), checks[i]);
-  return report_write(path, written ? files.finish() : written);
+    written = files.write(checks_ / file_name(checks[i].check().id()), check_file_text(checks[i]));
+  written = report_write(path, written ? files.finish() : written);
+  if (written)
+    std::ignore = detach_from_parent(definition.id());  // the next start retries it
+  return written;
 }
 
 result<void> registry_store::save(const messages::KeptCheck& check) const {
-  return replace_file(checks_ / file_name(check.check().id()), check, true);
+  return replace_file(checks_ / file_name(check.check().id()), check_file_text(check), true);
 }
 
 result<void> registry_store::save(const messages::KeptPorts& ports) const {
-  return replace_file(ports_, ports, true);
+  std::string text;
+  if (!google::protobuf::util::MessageToJsonString(ports, &text).ok())
+    return failure{errc::failed, "cannot write " + ports_.string() + " as JSON"};
+  return replace_file(ports_, text, true);
 }
 
 result<void> registry_store::save(const stored_check_state& state) const {
-  google::protobuf::Struct document;
-  auto& fields = *document.mutable_fields();
-  fields["CheckID"].set_string_value(state.check_id);
-  fields["Status"].set_string_value(state.status);
-  fields["Output"].set_string_value(state.output);
+  std::string text;
+  messages::json_writer out(text);
+  out.begin_object().key("CheckID").text(state.check_id);
+  out.key("Status").text(state.status).key("Output").text(state.output);
+  out.key("Expires").number(state.expires_unix_ns / 1'000'000'000);
   // As text: a JSON number would lose its last digits.
-  fields["Expires"].set_string_value(std::to_string(state.expires_unix_ns));
+  out.key("ExpiresNanos").text(std::to_string(state.expires_unix_ns));
   if (state.tag_fence != 0)
-    fields["TagFence"].set_string_value(std::to_string(state.tag_fence));
-  return replace_file(states_ / file_name(state.check_id), document, false);
+    out.key("TagFence").text(std::to_string(state.tag_fence));
+  out.end_object();
+  return replace_file(states_ / file_name(state.check_id), text, false);
+}
+
+fs::path registry_store::marker_path(std::string_view service_id) const {
+  return services_ / "configs" / file_name(service_id);
+}
+
+result<void> registry_store::detach_from_parent(std::string_view id) const {
+  const auto suffix = sidecar_id_of({});
+  if (!id.ends_with(suffix))
+    return {};
+  const auto path = services_ / file_name(id.substr(0, id.size() - suffix.size()));
+  const auto text = read_whole(path);
+  auto parent = parse_service_file(text ? *text : "{}");
+  if (!parent || !parent->kept.service().connect().has_sidecar_service())
+    return {};
+  parent->kept.mutable_service()->mutable_connect()->clear_sidecar_service();
+  return replace_file(path, service_file_text(parent->kept), true);
 }
 
 result<void> registry_store::remove_service(std::string_view id) const {
-  return remove_file(services_ / file_name(id), true);
+  const auto path = services_ / file_name(id);
+  if (is_file_absent(path))  // a configured service keeps its entry in Consul's cache
+    return {};
+  auto removed = remove_file(path, true);
+  if (removed)
+    removed = remove_file(marker_path(id), false);
+  return removed ? detach_from_parent(id) : removed;
 }
 
 result<void> registry_store::remove_check(std::string_view id) const {
@@ -294,14 +362,67 @@ result<void> registry_store::remove_definition(std::string_view check_id) const 
   return remove_file(checks_ / file_name(check_id), true);
 }
 
+void registry_store::reconcile(service_files& services, check_files& checks,
+                               stored_definitions& report) const {
+  const auto note = [&](const result<void>& written) {
+    if (!written)
+      report.write_error = written.error().detail;
+  };
+  // Consul leaves the file of a service that it rejects, but deletes its checks: it would be
+  // healthy.
+  std::erase_if(services, [&](const auto& entry) {
+    const auto& id = entry.first;
+    const auto is_own = [&](const auto& check) {
+      return check.second.kept.check().service_id() == id;
+    };
+    if (entry.second.format != file_format::shared ||
+        !consul_may_reject(entry.second.kept.service()) || !is_file_absent(marker_path(id)) ||
+        std::ranges::any_of(checks, is_own))
+      return false;
+    report.warnings.push_back("Consul rejected service " + id +
+                              " and deleted its checks; register it again");
+    note(remove_file(services_ / file_name(id), true));
+    return true;
+  });
+  if (is_file_absent(marker_path(start_marker_id)) &&
+      std::ranges::any_of(services, [](const auto& each) { return each.second.is_sidecar; })) {
+    for (const auto& check : missing_sidecar_checks(services, checks)) {
+      note(save(check));
+      checks[check.check().id()].kept = check;
+    }
+    if (report.write_error.empty())
+      note(ensure_marker(marker_path(start_marker_id), start_marker_id));
+  }
+  const auto repairs = join_sidecars(services);
+  for (const auto& id : repairs.remove)
+    note(remove_service(id));
+  for (const auto& id : repairs.rewrite)
+    note(save(services.at(id).kept));
+  for (const auto& [id, file] : checks) {
+    if (file.format == file_format::legacy)
+      note(save(file.kept));
+  }
+  for (const auto& path : files_in(states_, report.write_error)) {
+    const auto document = load_message<google::protobuf::Struct>(path);
+    if (!document || string_field(*document, "Expires").empty())
+      continue;
+    if (const auto legacy = load_state(string_field(*document, "CheckID")))
+      note(save(*legacy));
+  }
+}
+
 stored_definitions registry_store::load() const {
   stored_definitions loaded;
-  loaded.services = load_folder<messages::KeptService>(
-      services_, [](const auto& message) { return message.service().id(); }, read_consuls_service,
-      loaded);
-  loaded.checks = load_folder<messages::KeptCheck>(
-      checks_, [](const auto& message) { return message.check().id(); }, read_consuls_check,
-      loaded);
+  auto services = load_folder(
+      services_, [](const auto& kept) { return kept.service().id(); }, parse_service_file, loaded);
+  auto checks = load_folder(
+      checks_, [](const auto& kept) { return kept.check().id(); }, parse_check_file, loaded);
+  if (loaded.io_error.empty())
+    reconcile(services, checks, loaded);
+  for (auto& [id, file] : services)
+    loaded.services.push_back(std::move(file.kept));
+  for (auto& [id, file] : checks)
+    loaded.checks.push_back(std::move(file.kept));
   if (auto ports = load_message<messages::KeptPorts>(ports_))
     loaded.ports = *std::move(ports);
   else if (std::error_code ignored; fs::exists(ports_, ignored))
@@ -317,12 +438,14 @@ std::optional<stored_check_state> registry_store::load_state(std::string_view ch
                            string_field(*document, "Output"), 0};
   const auto& fence = string_field(*document, "TagFence");
   std::from_chars(fence.data(), fence.data() + fence.size(), state.tag_fence);
-  // Consul writes a number of seconds.
+  // Expires is a number of seconds. Up to 0.12.0 it was nanoseconds as text.
   const auto number = document->fields().find("Expires");
   const auto seconds = number == document->fields().end() ? 0 : number->second.number_value();
-  const auto expires = seconds > 0 && seconds < 9e9
-                           ? std::to_string(static_cast<std::int64_t>(seconds) * 1'000'000'000)
-                           : string_field(*document, "Expires");
+  auto expires = string_field(*document, "ExpiresNanos");
+  if (expires.empty())
+    expires = seconds > 0 && seconds < 9e9
+                  ? std::to_string(static_cast<std::int64_t>(seconds) * 1'000'000'000)
+                  : string_field(*document, "Expires");
   const auto end = expires.data() + expires.size();
   const auto read = std::from_chars(expires.data(), end, state.expires_unix_ns);
   if (read.ec != std::errc{} || read.ptr != end || state.check_id != check_id)

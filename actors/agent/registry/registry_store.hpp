@@ -2,13 +2,14 @@
 // report of each TTL check, so that a restarted agent knows them again.
 //
 //   services/<hash of the id>       KeptService, without its checks
+//   services/configs/<hash>         Consul's cache, in which we only leave markers
 //   checks/<hash of the id>         KeptCheck
 //   checks/state/<hash of the id>   status, output and when they are no longer worth anything
 //   ports.json                      KeptPorts
 //
-// Each is one JSON document (Protobuf's own mapping), written beside its place, synced and renamed:
-// a killed agent leaves the old file or the new one, and so does a full disk. It never decides what
-// is restored.
+// Each is one JSON document, written beside its place, synced and renamed: a killed agent leaves
+// the old file or the new one, and so does a full disk. Consul can start on them: see
+// consul_files.hpp.
 #pragma once
 
 #include <cstdint>
@@ -18,6 +19,7 @@
 #include <string_view>
 #include <vector>
 
+#include "actors/agent/registry/sidecar_files.hpp"
 #include "messages/agent/agent.pb.h"
 #include "messages/mesh/local_proxy.pb.h"
 #include "messages/result.hpp"
@@ -38,6 +40,7 @@ struct stored_definitions {
   messages::KeptPorts ports;
   std::vector<std::string> warnings;  // a file that was passed over, and why
   std::string io_error;               // set if a service or check could not be read
+  std::string write_error;            // set if a file could not be brought up to date
 };
 
 class registry_store {
@@ -64,12 +67,18 @@ class registry_store {
   messages::result<void> remove_definition(std::string_view check_id) const;
 
   // Everything that can be read; what cannot is left where it is and named in the result.
+  // Converts the files of earlier releases, and completes the changes that Consul made.
   stored_definitions load() const;
   // None if there is none, or it cannot be read.
   std::optional<stored_check_state> load_state(std::string_view check_id) const;
 
  private:
   explicit registry_store(const std::filesystem::path& data_dir);
+
+  std::filesystem::path marker_path(std::string_view service_id) const;
+  // For a sidecar that is deregistered, or registered by itself. Else a rollback would revive it.
+  messages::result<void> detach_from_parent(std::string_view id) const;
+  void reconcile(service_files& services, check_files& checks, stored_definitions& report) const;
 
   std::filesystem::path services_;
   std::filesystem::path checks_;

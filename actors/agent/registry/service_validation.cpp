@@ -180,37 +180,6 @@ void tag_address(NodeService& service) {
   }
 }
 
-NodeService to_node_service(const ServiceDefinition& d) {
-  NodeService service;
-  service.set_kind(d.kind());
-  service.set_id(d.id().empty() ? d.name() : d.id());
-  service.set_service(d.name());
-  *service.mutable_tags() = d.tags();
-  service.set_address(d.address());
-  *service.mutable_tagged_addresses() = d.tagged_addresses();
-  *service.mutable_meta() = d.meta();
-  service.set_port(d.port());
-  *service.mutable_ports() = d.ports();
-  service.set_socket_path(d.socket_path());
-  if (d.has_weights()) {
-    *service.mutable_weights() = d.weights();
-  } else {
-    service.mutable_weights()->set_passing(1);
-    service.mutable_weights()->set_warning(1);
-  }
-  service.set_enable_tag_override(d.enable_tag_override());
-  *service.mutable_proxy() = d.proxy();
-  if (d.hosted())
-    (*service.mutable_proxy()->mutable_config()->mutable_fields())[messages::hosted_key]
-        .set_bool_value(true);
-  service.mutable_connect()->set_native(d.connect().native());
-  if (d.has_locality())
-    *service.mutable_locality() = d.locality();
-  messages::fill_default_port(service);
-  tag_address(service);
-  return service;
-}
-
 result<void> validate_weights(const messages::Weights& weights) {
   if (weights.passing() < 1)
     return refused("Invalid Weights: Passing must be greater than 0");
@@ -360,6 +329,37 @@ result<planned_service> plan_one(const ServiceDefinition& d, const service_plan_
 }
 
 }  // namespace
+
+NodeService to_node_service(const ServiceDefinition& d) {
+  NodeService service;
+  service.set_kind(d.kind());
+  service.set_id(d.id().empty() ? d.name() : d.id());
+  service.set_service(d.name());
+  *service.mutable_tags() = d.tags();
+  service.set_address(d.address());
+  *service.mutable_tagged_addresses() = d.tagged_addresses();
+  *service.mutable_meta() = d.meta();
+  service.set_port(d.port());
+  *service.mutable_ports() = d.ports();
+  service.set_socket_path(d.socket_path());
+  if (d.has_weights()) {
+    *service.mutable_weights() = d.weights();
+  } else {
+    service.mutable_weights()->set_passing(1);
+    service.mutable_weights()->set_warning(1);
+  }
+  service.set_enable_tag_override(d.enable_tag_override());
+  *service.mutable_proxy() = d.proxy();
+  if (d.hosted())
+    (*service.mutable_proxy()->mutable_config()->mutable_fields())[messages::hosted_key]
+        .set_bool_value(true);
+  service.mutable_connect()->set_native(d.connect().native());
+  if (d.has_locality())
+    *service.mutable_locality() = d.locality();
+  messages::fill_default_port(service);
+  tag_address(service);
+  return service;
+}
 
 std::string sidecar_id_of(std::string_view service_id) {
   return std::string(service_id) + "-sidecar-proxy";

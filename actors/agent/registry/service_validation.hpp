@@ -76,6 +76,9 @@ inline constexpr std::size_t registration_bytes_max =
 messages::result<void> validate_catalog_size(std::string_view kind, std::string_view id,
                                              std::size_t bytes);
 
+// Fills in the defaults, and validates nothing.
+messages::NodeService to_node_service(const messages::ServiceDefinition& d);
+
 std::string sidecar_id_of(std::string_view service_id);
 
 // For a pair of limits::meta_pairs_max and so on. Fails with Consul's text, without the prefix.

@@ -52,7 +52,9 @@ void fill_in_proxy(const ServiceDefinition& parent, ServiceDefinition& sidecar) 
     proxy.set_local_service_port(parent.port());
 }
 
-void add_checks(const ServiceDefinition& parent, ServiceDefinition& sidecar) {
+}  // namespace
+
+void add_sidecar_checks(const ServiceDefinition& parent, ServiceDefinition& sidecar) {
   if (sidecar.has_check() || !sidecar.checks().empty())
     return;
   if (sidecar.port() > 0) {
@@ -66,8 +68,6 @@ void add_checks(const ServiceDefinition& parent, ServiceDefinition& sidecar) {
   aliasing.set_name("Connect Sidecar Aliasing " + parent.id());
   aliasing.set_alias_service(parent.id());
 }
-
-}  // namespace
 
 bool needs_sidecar_port(const ServiceDefinition& parent) {
   const auto& asked = parent.connect().sidecar_service();
@@ -93,7 +93,7 @@ messages::result<ServiceDefinition> make_sidecar(const ServiceDefinition& parent
   }
   fill_in_names(parent, sidecar);
   fill_in_proxy(parent, sidecar);
-  add_checks(parent, sidecar);
+  add_sidecar_checks(parent, sidecar);
   return sidecar;
 }
 

@@ -20,6 +20,10 @@ struct port_range {
 messages::result<messages::ServiceDefinition> make_sidecar(
     const messages::ServiceDefinition& parent, int port, port_range range);
 
+// Adds those two, unless it has checks.
+void add_sidecar_checks(const messages::ServiceDefinition& parent,
+                        messages::ServiceDefinition& sidecar);
+
 // The sidecar as the agent keeps it: whole, so that nothing of it follows from its service any
 // more. Its id says so; no other sidecar_service has one.
 messages::ServiceDefinition whole_sidecar(const messages::NodeService& sidecar,

@@ -76,8 +76,8 @@ messages::result<std::string> node_id(const agent_config& config,
   if (!stored && config.node_id.empty())
     return stored;
   std::string kept = stored ? *stored : "";
-  while (!kept.empty() && (kept.back() == '\n' || kept.back() == ' '))
-    kept.pop_back();
+  kept.erase(kept.find_last_not_of(" \t\r\n") + 1);
+  kept.erase(0, kept.find_first_not_of(" \t\r\n"));
   const std::string id = !config.node_id.empty() ? config.node_id
                          : !kept.empty()         ? kept
                                                  : random_uuid();
