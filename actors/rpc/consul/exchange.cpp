@@ -339,6 +339,11 @@ void exchange::on_response(const std::string& key, std::shared_ptr<const call_re
   found->second.is_in_flight = false;
   found->second.response = std::move(response);
   found->second.decoded.reset();
+  // Plain reads that were made before this call blocked may predate its response.
+  if (found->second.sent.min_index != 0)
+    std::erase_if(slots_, [](const auto& each) {
+      return each.second.response && each.second.kind == call_kind::read;
+    });
 }
 
 void exchange::end_wait() {
