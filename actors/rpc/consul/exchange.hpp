@@ -29,6 +29,7 @@ struct local_agent {
   std::string node;
   std::string datacenter;
   std::chrono::milliseconds token_ttl{0};
+  std::string primary_datacenter = {};
 };
 
 // `number` returns a member of a response.

@@ -30,7 +30,8 @@ namespace {
 
 actors::consul::local_agent consul_client_of(const agent_config& config) {
   const auto ttl = std::min({config.acl.token_ttl, config.acl.policy_ttl, config.acl.role_ttl});
-  return {config.node_name, config.datacenter, std::chrono::floor<std::chrono::milliseconds>(ttl)};
+  return {config.node_name, config.datacenter, std::chrono::floor<std::chrono::milliseconds>(ttl),
+          config.primary_datacenter};
 }
 
 void publish_facts(const agent_config& config, const std::string& id) {
