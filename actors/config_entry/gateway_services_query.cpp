@@ -6,8 +6,9 @@
 #include <utility>
 
 #include "actors/blocking_query/acl_view.hpp"
+#include "actors/blocking_query/keep_if.hpp"
 #include "actors/config_entry/requests.hpp"
-#include "storage/catalog/check_tally.hpp"
+#include "actors/config_entry/service_summary.hpp"
 #include "storage/catalog/read_catalog.hpp"
 #include "storage/catalog/read_overview.hpp"
 #include "storage/catalog/tables.hpp"
@@ -23,36 +24,11 @@ messages::GatewayServiceSummary summarize_linked(const storage::read_transaction
   selection.set_service(service);
   messages::ServiceHealth health;
   storage::read_service_health(txn, selection, health);
+  keep_if(*health.mutable_instances(), [&](const auto& each) {
+    return view.shows_instance(each.node().node(), each.service().service());
+  });
   messages::GatewayServiceSummary summary;
-  summary.set_name(service);
-  std::set<std::string> tags;
-  std::set<std::string> sources;
-  std::set<std::pair<std::string, std::string>> counted;  // a node's checks count once
-  storage::check_tally checks;
-  for (const auto& instance : health.instances()) {
-    const auto& node = instance.node();
-    const auto& row = instance.service();
-    if (!view.shows_instance(node.node(), row.service()))
-      continue;
-    summary.set_kind(row.kind());
-    summary.set_datacenter(node.datacenter());
-    summary.add_nodes(node.node());
-    summary.set_connect_native(summary.connect_native() || row.connect().native());
-    tags.insert(row.tags().begin(), row.tags().end());
-    const auto source = row.meta().find("external-source");
-    if (source != row.meta().end() && !source->second.empty())
-      sources.insert(source->second);
-    for (const auto& check : instance.checks()) {
-      if (counted.emplace(node.node(), check.check_id()).second)
-        checks.add(check.status());
-    }
-  }
-  summary.mutable_tags()->Assign(tags.begin(), tags.end());
-  summary.mutable_external_sources()->Assign(sources.begin(), sources.end());
-  summary.set_instance_count(summary.nodes_size());
-  summary.set_checks_passing(checks.passing);
-  summary.set_checks_warning(checks.warning);
-  summary.set_checks_critical(checks.critical);
+  summarize_service(service, health.instances(), summary);
   return summary;
 }
 
