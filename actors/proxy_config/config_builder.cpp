@@ -43,11 +43,18 @@ bool add_identity(const std::string& service, watch_source& watches, missing_inp
   match_query.add_names(service);
   const auto* leaf =
       missing.require(watches.get<m::LeafCertificate>(leaf_query), "the leaf certificate");
-  const auto* matches =
-      missing.require(watches.get<m::IntentionMatches>(match_query), "the intentions");
+  if (leaf != nullptr)
+    *config.mutable_leaf() = *leaf;
+  const auto rules = watches.get<m::IntentionMatches>(match_query);
+  // Without a configuration, a running Envoy would keep its older rules.
+  if (is_unenforceable(rules.failure())) {
+    config.set_default_allow(false);
+    config.add_warnings("all callers are denied: " + rules.failure()->detail);
+    return leaf != nullptr;
+  }
+  const auto* matches = missing.require(rules, "the intentions");
   if (leaf == nullptr || matches == nullptr || matches->matches_size() != 1)
     return false;
-  *config.mutable_leaf() = *leaf;
   *config.mutable_intentions() = matches->matches(0).intentions();
   return true;
 }

@@ -15,6 +15,7 @@
 #include "actors/proxy_config/gateway_builders.hpp"
 #include "actors/proxy_config/missing_input.hpp"
 #include "actors/proxy_config/remote_targets.hpp"
+#include "actors/rpc/consul/exchange.hpp"
 #include "messages/go_compat/go_quote.hpp"
 #include "messages/mesh/proxy_targets.hpp"
 #include "messages/peering/names.hpp"
@@ -163,18 +164,18 @@ class gateway_routes {
   }
 
   // By a hash of the name, so that a new service replaces one watch only.
-  void add_endpoints_of_all() {
-    std::vector<m::MeshEndpointsQuery> queries(
-        std::bit_ceil((wanted_.size() + targets_per_watch - 1) / targets_per_watch));
+  void add_endpoints_of_all(bool in_batches) {
+    const auto batches =
+        std::bit_ceil((wanted_.size() + targets_per_watch - 1) / targets_per_watch);
+    std::map<std::size_t, m::MeshEndpointsQuery> queries;
     for (auto& wanted : wanted_) {
-      const auto at = std::hash<std::string>()(wanted.service()) % queries.size();
-      *queries[at].add_targets() = std::move(wanted);
+      const auto hash = std::hash<std::string>()(wanted.service());
+      *queries[in_batches ? hash % batches : hash].add_targets() = std::move(wanted);
     }
-    for (auto& query : queries) {
+    for (auto& [hash, query] : queries) {
       query.mutable_options()->set_consistency(m::STALE);
       query.set_takes_chunks(true);
-      if (!query.targets().empty())
-        add_endpoints_of(query);
+      add_endpoints_of(query);
     }
     for (auto& [sni, route] : routes_)
       *gateway_.add_routes() = std::move(route);
@@ -292,7 +293,8 @@ std::optional<m::failure> add_mesh_gateway_inputs(const agent_facts& agent,
   query.mutable_options()->set_consistency(m::STALE);
   query.set_datacenter(agent.datacenter);
   const auto routed = watches.get<m::MeshRoutes>(std::move(query));
-  if (routed.failure() != nullptr && routed.failure()->code == m::errc::unknown_request)
+  if (routed.failure() != nullptr && routed.failure()->code == m::errc::unknown_request &&
+      routed.failure()->reason == m::error_reason::none)
     return m::failure{m::errc::failed, "servers up to 0.10.0 cannot configure mesh gateways"};
   gateway_routes routes(previous, watches, config);
   routes.add_own_addresses();
@@ -311,7 +313,7 @@ std::optional<m::failure> add_mesh_gateway_inputs(const agent_facts& agent,
   routes.add_exported_snis(*found);
   for (const auto& imports : found->imports())
     routes.add_imports(imports);
-  routes.add_endpoints_of_all();
+  routes.add_endpoints_of_all(found->meta().cluster_id() != consul::consul_cluster_id);
   if (config.service().meta().contains("consul-wan-federation"))
     config.add_warnings(
         "the Meta key consul-wan-federation has no effect: servers connect directly");

@@ -12,6 +12,12 @@
 
 namespace troupe::actors::proxy_config {
 
+// The servers have rules that this agent cannot enforce. It is no fault of the token.
+inline bool is_unenforceable(const m::failure* why) {
+  return why != nullptr && why->code == m::errc::forbidden &&
+         why->reason == m::error_reason::servers_not_upgraded;
+}
+
 // Why a configuration cannot be built yet. A denial outranks an error, and that a mere wait.
 class missing_input {
  public:

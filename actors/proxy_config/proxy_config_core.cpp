@@ -8,6 +8,7 @@
 #include "actors/problems/agent_rules.hpp"
 #include "actors/proxy_config/central_input.hpp"
 #include "actors/proxy_config/mesh_gateway_builder.hpp"
+#include "actors/proxy_config/missing_input.hpp"
 #include "actors/proxy_config/proxyless_builder.hpp"
 #include "actors/proxy_config/upstream_builder.hpp"
 #include "actors/rpc/cache/request_key.hpp"
@@ -57,6 +58,20 @@ std::string shape_of(Part& part) {
   for (auto& [place, endpoints] : aside)
     place->Swap(&endpoints);
   return shape;
+}
+
+// Envoy keeps its last configuration after an error, so it gets one that admits nobody.
+m::ProxyConfig closed_config(m::ProxyConfig config, const m::failure& why) {
+  config.clear_version();
+  config.clear_outdated_since();
+  config.set_default_allow(false);
+  config.clear_intentions();
+  config.mutable_service()->mutable_proxy()->clear_mutual_tls_mode();
+  config.clear_ingress();
+  config.clear_terminated();
+  config.clear_warnings();
+  config.add_warnings("all callers are denied: " + why.detail);
+  return config;
 }
 
 // A response may still refer to it.
@@ -293,6 +308,8 @@ void proxy_config_core::rebuild(subscriber_id id, time_point now) {
   recording_source source(watches_, entry.token, id);
   ++builds_;
   auto built = build(entry, source);
+  if (!built && entry.config && is_unenforceable(&built.error()))
+    built = closed_config(*entry.config, built.error());
   keep_watches(id, source.take_used());
   entry.has_unknown_input = std::ranges::any_of(
       entry.watches, [this](watch_id watch) { return watches_.state_of(watch).is_unknown(); });

@@ -4,6 +4,7 @@
 #include <chrono>
 #include <memory>
 #include <random>
+#include <set>
 #include <type_traits>
 #include <unordered_map>
 #include <utility>
@@ -32,8 +33,10 @@
 #include "actors/runtime/query_time.hpp"
 #include "actors/runtime/received_list.hpp"
 #include "actors/runtime/seen_state.hpp"
+#include "actors/telemetry/log.hpp"
 #include "actors/telemetry/metrics.hpp"
 #include "actors/wan_federator/requests.hpp"
+#include "messages/error_reason.hpp"
 #include "messages/mesh/proxy_targets.hpp"
 #include "messages/mesh/proxyless.hpp"
 
@@ -118,6 +121,8 @@ watch_response to_watch_response(Response& response, const received_list_ptr& li
     const bool is_filtered = response.meta().filtered();
     const bool has_failover_failed = response.meta().failover_failed();
     response.clear_meta();
+    if constexpr (std::is_same_v<Response, m::MeshRoutes>)
+      response.mutable_meta()->set_cluster_id(position.cluster_id);
     response.mutable_meta()->set_filtered(is_filtered);
     response.mutable_meta()->set_failover_failed(has_failover_failed);
   }
@@ -462,9 +467,16 @@ class proxy_configs final : public io_actor<proxy_configs_actor> {
               carry_out();
             },
             [this, id](const caf::error& why) {
-              core_.watches().on_failure(id, from_caf(why), now());
+              on_watch_failure(id, from_caf(why));
               carry_out();
             });
+  }
+
+  void on_watch_failure(watch_id id, m::failure why) {
+    if (why.reason == m::error_reason::servers_not_upgraded &&
+        logged_refusals_.insert(why.detail).second)
+      log::warn("agent: a proxy's configuration is incomplete: {}", why.detail);
+    core_.watches().on_failure(id, std::move(why), now());
   }
 
   time_point now() const { return system().clock().now(); }
@@ -476,6 +488,7 @@ class proxy_configs final : public io_actor<proxy_configs_actor> {
   std::unordered_map<query_id, open_query> open_;
   std::unordered_map<std::uint64_t, query_id> by_ticket_;
   query_id last_id_ = 0;
+  std::set<std::string> logged_refusals_;
   held_conditions conditions_;
   time_point conditions_due_;
   bool is_run_queued_ = false;

@@ -225,10 +225,11 @@ bool add_transparent_upstreams(const agent_facts& agent, upstream_list& upstream
   missing_input missing;
   const auto* found = missing.unless_absent(input, "its implied upstreams");
   if (const auto* failure = input.failure())
-    config.add_warnings("only explicit upstreams are served: " +
-                        (failure->code == m::errc::unknown_request
-                             ? "servers up to 0.10.0 cannot derive upstreams from intentions"
-                             : m::text_of(*failure)));
+    config.add_warnings(
+        "only explicit upstreams are served: " +
+        (failure->code == m::errc::unknown_request && failure->reason == m::error_reason::none
+             ? "servers up to 0.10.0 cannot derive upstreams from intentions"
+             : m::text_of(*failure)));
   const auto& implied = found == nullptr ? m::ImpliedUpstreams::default_instance() : *found;
 
   std::set<service_key> registered;

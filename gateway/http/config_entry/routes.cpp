@@ -2,13 +2,14 @@
 #include "gateway/http/config_entry/config_entry.hpp"
 #include "gateway/http/config_entry/gateway_services.hpp"
 #include "gateway/http/route_table.hpp"
+#include "messages/error_reason.hpp"
 
 namespace troupe::gateway {
 
 // Servers up to 0.10.0 do not know the request, and have no gateway entries.
 template <>
 api_response rendered_failure<gateway_services>(const m::failure& why) {
-  if (why.code != m::errc::unknown_request)
+  if (why.code != m::errc::unknown_request || why.reason != m::error_reason::none)
     return render_failure(why);
   m::GatewayServices none;
   none.mutable_meta()->set_index(1);

@@ -12,6 +12,7 @@
 #include "gateway/http/intention/authorization.hpp"
 #include "gateway/http/intention/intention.hpp"
 #include "messages/ca/connect.pb.h"
+#include "messages/error_reason.hpp"
 #include "messages/json/json_writer.hpp"
 #include "messages/peering/peer_trust.pb.h"
 #include "messages/text/ascii.hpp"
@@ -121,7 +122,7 @@ class authorize_flow : public std::enable_shared_from_this<authorize_flow> {
   // No intention or peering can be written while a server that does not know the query is in the
   // cluster.
   void on_match_failure(const m::failure& why) {
-    if (why.code == m::errc::unknown_request)
+    if (why.code == m::errc::unknown_request && why.reason == m::error_reason::none)
       decide({}, {});
     else
       respond(render_failure(why));
