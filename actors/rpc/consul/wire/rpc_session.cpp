@@ -112,7 +112,7 @@ messages::result<void> rpc_session::receive(std::string_view bytes, events& out)
 messages::result<void> rpc_session::on_frame(const header& head, std::string_view data,
                                              events& out) {
   if (head.type == frame_type::go_away)
-    return messages::failure{messages::errc::io, "the server has ended the session"};
+    return messages::failure{messages::errc::io, "the server has closed the session"};
   if (head.type == frame_type::ping) {
     if ((head.flags & syn_flag) != 0)
       write({.type = frame_type::ping, .flags = ack_flag, .length = head.length});

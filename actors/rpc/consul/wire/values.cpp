@@ -4,7 +4,7 @@
 #include <bit>
 #include <numeric>
 
-#include "actors/gossip_member/wire/msgpack_writer.hpp"
+#include "messages/msgpack/writer.hpp"
 #include "messages/msgpack_token.hpp"
 
 namespace troupe::actors::consul {
@@ -13,7 +13,7 @@ using messages::msgpack_token;
 
 namespace {
 
-using value_writer = gossip::wire::msgpack_writer<gossip::wire::byte_sink>;
+using value_writer = messages::msgpack::msgpack_writer<messages::msgpack::byte_sink>;
 
 void write_value(const value& from, value_writer& out) {
   switch (from.is) {
@@ -75,7 +75,7 @@ void set(value& map, std::string_view key, literal member) {
 
 std::string to_bytes(const value& from) {
   std::string bytes;
-  gossip::wire::byte_sink sink(bytes);
+  messages::msgpack::byte_sink sink(bytes);
   value_writer out(sink);
   write_value(from, out);
   return bytes;
