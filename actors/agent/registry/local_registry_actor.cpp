@@ -47,6 +47,13 @@ const std::string& registering_token(const m::RequestContext& context, const std
   return context.token().empty() ? in_body : context.token();
 }
 
+m::result<void> check_storable(const local_registry_needs& needs, const service_plan& plan) {
+  if (!needs.check_storable)
+    return {};
+  const auto main = needs.check_storable(plan.main.service);
+  return !main || plan.sidecar.empty() ? main : needs.check_storable(plan.sidecar.front().service);
+}
+
 }  // namespace
 
 local_registry_state::local_registry_state(pointer self) : self_(self) {}
@@ -122,6 +129,8 @@ caf::result<m::Done> local_registry_state::on_register_service(const m::Register
     return to_caf(failure{errc::bad_request, tag_override_conflict});
   if (auto allowed = permit_ports(request.context(), *plan); !allowed)
     return to_caf(allowed.error());
+  if (auto storable = check_storable(needs_, *plan); !storable)
+    return to_caf(storable.error());
   if (auto kept = keep(*plan, request); !kept)
     return to_caf(kept.error());
   apply(*plan, by_api, token_fallback::default_token, request.replace_existing_checks());

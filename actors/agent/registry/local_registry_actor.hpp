@@ -81,6 +81,8 @@ struct local_registry_needs {
   std::function<void(m::LocalProxies)> on_proxies = {};
   local_address_test is_local_address = [](const std::string&) { return true; };
   std::function<bool()> is_leaving = [] { return false; };
+  // Fails for a service that the present servers cannot store. May be empty.
+  std::function<m::result<void>(const m::NodeService&)> check_storable = {};
 };
 
 local_registry_actor spawn_local_registry(caf::actor_system& system,

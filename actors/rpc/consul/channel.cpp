@@ -33,6 +33,12 @@ constexpr auto quiet_ping_interval = 5s;
 // A larger response is translated on a worker thread, since gossip shares this one.
 constexpr std::size_t inline_response_bytes = std::size_t{1} << 20;
 
+bool follows_consul(const std::string& datacenter) {
+  return process_seen_state().with_core(datacenter, [](const auto& core) {
+    return core.known().followed.cluster == consul_cluster_id;
+  });
+}
+
 struct open_request {
   open_request(boost::asio::io_context& io, exchange given) : calls(std::move(given)), timer(io) {}
 
@@ -351,14 +357,20 @@ std::shared_ptr<const link::foreign_protocol> make_protocol(local_agent agent, b
   return std::make_shared<consul_protocol>(std::move(agent), uses_tls);
 }
 
+m::result<void> check_storable(const std::string& datacenter, const Message& row) {
+  if (!follows_consul(datacenter))
+    return {};
+  const auto encoded = consul_requests().encode(row);
+  return encoded ? m::result<void>() : encoded.error();
+}
+
 std::optional<m::result<void>> upload_snapshot(link::peer_link_needs link,
                                                const link::link_directory& servers,
                                                const m::RestoreArchive& request) {
   std::optional<m::result<void>> outcome;
-  const auto followed = process_seen_state().with_core(
-      link.own.datacenter(), [](const auto& core) { return core.known().followed.cluster; });
+
   for (const auto all = servers.all(); const auto& [id, known] : *all) {
-    if (followed != consul_cluster_id || !known.server.runs_consul())
+    if (!follows_consul(link.own.datacenter()) || !known.server.runs_consul())
       continue;
     link.server = known.server;
     outcome = restore_snapshot({link.plan(), link.options.stream_to != nullptr}, request);

@@ -14,6 +14,9 @@ namespace troupe::actors::consul {
 // `uses_tls` describes the streams of the links.
 std::shared_ptr<const link::foreign_protocol> make_protocol(local_agent agent, bool uses_tls);
 
+// Fails if the agent follows Consul's servers, and they lack a field of the row.
+m::result<void> check_storable(const std::string& datacenter, const Message& row);
+
 // Restores a snapshot through the first server that can be reached. Unset: the agent does not
 // follow Consul's servers. `link` has all but the server.
 std::optional<m::result<void>> upload_snapshot(link::peer_link_needs link,

@@ -9,6 +9,8 @@
 #include <boost/asio/io_context.hpp>
 #include <boost/asio/steady_timer.hpp>
 #include <boost/asio/write.hpp>
+#include <netinet/tcp.h>
+#include <sys/socket.h>
 
 #include "actors/net/async_stream.hpp"
 #include "actors/rpc/consul/dial.hpp"
@@ -53,6 +55,7 @@ class stream_transfer : public std::enable_shared_from_this<stream_transfer> {
              return finish(m::failure{m::errc::not_sent, made.error().detail, made.error().reason});
            stream_ = std::make_unique<net::async_stream>(io_, std::move(made->stream));
            close_after(transfer_server_timeout);
+           cork(1);
            write();
          });
   }
@@ -78,6 +81,12 @@ class stream_transfer : public std::enable_shared_from_this<stream_transfer> {
     });
   }
 
+  // The request and its end must arrive together. A server that has not read the end resets the
+  // connection, which cuts its response short.
+  void cork(int is_on) const {
+    ::setsockopt((*stream_)->descriptor(), IPPROTO_TCP, TCP_CORK, &is_on, sizeof(is_on));
+  }
+
   void write() {
     boost::asio::async_write(
         *stream_, boost::asio::buffer(buffer_),
@@ -87,8 +96,10 @@ class stream_transfer : public std::enable_shared_from_this<stream_transfer> {
               static_cast<std::size_t>(upload.read(buffer_.data(), std::ssize(buffer_)).gcount()));
           if (!why && !buffer_.empty())
             return write();
-          if (!why)
+          if (!why) {
             (*stream_)->end_writing();
+            cork(0);
+          }
           read();  // a server that stops reading says why
         });
   }

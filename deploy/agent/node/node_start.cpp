@@ -88,6 +88,9 @@ result<void> agent_actors::start_registry() {
   services = needs.services;
   needs.is_local_address = may_be_local_address;
   needs.is_leaving = [this] { return is_leaving.load(); };
+  needs.check_storable = [datacenter = config.datacenter](const messages::NodeService& service) {
+    return actors::consul::check_storable(datacenter, service);
+  };
   needs.on_proxies = proxy_reporter(mesh);
   registry = host.own(
       actors::spawn_local_registry(*host.system, std::move(settings_of_it), std::move(needs)));

@@ -20,11 +20,8 @@ const value& query_token(exchange& with, const std::string& accessor, const std:
 
 // As an AclTokens.
 value token_with_sources(const value& response) {
-  auto policies = response["ExpandedPolicies"];
-  // Those that stand for identities were never stored.
-  std::erase_if(policies.items, [](const value& one) { return one["ModifyIndex"].is_zero(); });
   return object({{"tokens", array(std::vector{response["Token"]})},
-                 {"policies", policies},
+                 {"policies", response["ExpandedPolicies"]},
                  {"roles", response["ExpandedRoles"]}});
 }
 

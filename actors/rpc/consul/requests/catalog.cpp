@@ -88,11 +88,12 @@ void map_datacenters(exchange& with, const m::DatacenterMapsQuery& /*request*/,
   with.decode(object({{"maps", with.read("Coordinate.ListDatacenters", object())}}), out);
 }
 
+// Without PeerName, with which a caller could write a peer's imported rows.
 void add_catalog_structs(request_table& table) {
-  table.has_fields<m::Node>("ID Node Address Datacenter PeerName TaggedAddresses Meta");
+  table.has_fields<m::Node>("ID Node Address Datacenter TaggedAddresses Meta");
   table.has_fields<m::NodeService>(
       "Kind ID Service Tags Address TaggedAddresses Meta Port SocketPath Weights EnableTagOverride "
-      "Proxy Connect PeerName");
+      "Proxy Connect");
   table.has_fields<m::ServiceAddress>("Address Port");
   table.has_fields<m::Weights>("Passing Warning");
   table.has_fields<m::ServiceProxy>(
@@ -109,7 +110,7 @@ void add_catalog_structs(request_table& table) {
   table.has_fields<m::PeerMeta>("SNI SpiffeID Protocol");
   table.has_fields<m::HealthCheck>(
       "Node CheckID Name Status Notes Output ServiceID ServiceName ServiceTags Type Interval "
-      "Timeout ExposedPort PeerName Definition");
+      "Timeout ExposedPort Definition");
   table.has_fields<m::HealthCheckDefinition>(
       "HTTP TLSServerName TLSSkipVerify Header Method Body DisableRedirects TCP UDP H2PING "
       "OSService H2PingUseTLS Interval OutputMaxSize Timeout DeregisterCriticalServiceAfter "

@@ -37,6 +37,13 @@ void destroy_session(exchange& with, const m::SessionDestroy& /*command*/, m::Co
 value transaction_arguments(const exchange& with) {
   auto operations = with.arguments().take("Ops");
   for (auto& operation : operations.items) {
+    if (auto node = operation.take("Node"); node.is != value::kind::nil) {
+      auto row = node["Node"].is == value::kind::map ? node["Node"] : object();
+      if (row["Datacenter"].is_zero())
+        set(row, "Datacenter", with.datacenter());
+      set(node, "Node", std::move(row));
+      set(operation, "Node", std::move(node));
+    }
     if (const auto& kv = operation["KV"]; kv.is != value::kind::nil) {
       auto entry = object({{"Key", kv["Key"]},
                            {"Value", kv["Value"]},
