@@ -1,5 +1,7 @@
 // Keys, sessions and transactions.
+#include <algorithm>
 #include <array>
+#include <utility>
 
 #include "actors/rpc/consul/exchange.hpp"
 #include "messages/kv/kv.pb.h"
@@ -10,6 +12,18 @@
 namespace troupe::actors::consul {
 
 namespace {
+
+// The server sends all names, so a page is cut here.
+void list_key_names(exchange& with, const m::KvKeys& request, m::KvKeyNames& out) {
+  with.query_into("KVS.ListKeys", with.arguments(), out, "keys=Keys");
+  const auto& page = request.page();
+  auto& keys = *out.mutable_keys();
+  keys.erase(keys.begin(), std::upper_bound(keys.begin(), keys.end(), page.after()));
+  if (page.limit() == 0 || std::cmp_less(keys.size(), page.limit()))
+    return;
+  keys.erase(keys.begin() + page.limit(), keys.end());
+  out.set_last(*keys.rbegin());
+}
 
 void write_key(exchange& with, const m::KvWrite& command, m::CommandResult& out) {
   constexpr std::array verbs{"set", "cas", "delete", "delete-cas", "delete-tree", "lock", "unlock"};
@@ -76,7 +90,7 @@ void read_in_transaction(exchange& with, const m::TxnRead& /*request*/, m::TxnRe
 void add_kv_rows(request_table& table) {
   table.query<m::KvGet>("key=Key", "KVS.Get", "entries=Entries");
   table.query<m::KvList>("prefix=Key", "KVS.List", "entries=Entries");
-  table.query<m::KvKeys>("prefix=Prefix separator=Seperator", "KVS.ListKeys", "keys=Keys");
+  table.coded("prefix=Prefix separator=Seperator page", list_key_names);
   table.coded("verb entry=DirEnt", write_key);
   table.has_fields<m::KvEntry>("LockIndex Key Flags Value Session");
   table.refuse("a stream of KV changes", "KvChangesQuery KvNewsQuery");
