@@ -14,6 +14,7 @@
 #include "storage/catalog/catalog_rows.hpp"
 #include "storage/catalog/check_tally.hpp"
 #include "storage/catalog/entity_indexes.hpp"
+#include "storage/catalog/instance_overviews.hpp"
 #include "storage/catalog/read_overview.hpp"
 #include "storage/catalog/tables.hpp"
 #include "storage/config_entry/gateway_links.hpp"
@@ -133,6 +134,56 @@ void add_instance(messages::HealthCounts& counts, std::string_view worst) {
     counts.set_passing(counts.passing() + 1);
 }
 
+// The instances of one folded name.
+class service_under_way {
+ public:
+  void add(const NodeService& instance, const check_tally& own, const check_tally& of_node) {
+    auto& row = rows_[instance.service()];
+    row.add(instance);
+    row.add(own);
+    if (row.nodes.insert(folded(instance.node())).second)
+      row.add(of_node);
+    if (own.critical + of_node.critical > 0)
+      row.row.set_failing_count(row.row.failing_count() + 1);
+    auto whole = own;
+    whole += of_node;
+    add_instance(counted_.health[instance.service()], whole.worst());
+    if (instance.kind() == "connect-proxy")
+      count_proxy(instance, own, of_node);
+    else if (instance.kind().empty())
+      counted_.instances[instance.service()].push_back(
+          {identity_hash(instance.node(), instance.id()), whole.critical > 0});
+  }
+
+  counted_service finish(std::string_view name, std::uint64_t index,
+                         const std::string& datacenter) {
+    counted_.name = name;
+    counted_.index = index;
+    for (auto& [exact, instances] : counted_.instances)
+      std::ranges::sort(instances, {}, &counted_instance::identity);
+    for (auto& [exact, row] : rows_)
+      counted_.rows.push_back(row.finish(exact, datacenter));
+    return std::move(counted_);
+  }
+
+ private:
+  void count_proxy(const NodeService& proxy, const check_tally& own, const check_tally& of_node) {
+    const auto& destination = proxy.proxy().destination_service_name();
+    auto& proxies = counted_.destinations[destination];
+    if (destination != proxy.service()) {  // else its row has them already
+      proxies.own += own;
+      proxies.each.push_back({identity_hash(proxy.node()),
+                              identity_hash(proxy.node(), proxy.proxy().destination_service_id()),
+                              own});
+    }
+    proxies.of_nodes[folded(proxy.node())] = of_node;
+    proxies.are_transparent = proxies.are_transparent && proxy.proxy().mode() == "transparent";
+  }
+
+  counted_service counted_;
+  std::map<std::string, row_under_way> rows_;
+};
+
 class service_counter {
  public:
   service_counter(const read_transaction& txn, const instance_choice& wanted)
@@ -158,51 +209,18 @@ class service_counter {
   }
 
   counted_service count(std::string_view name, std::uint64_t index) {
-    counted_service counted{std::string(name), index, {}, {}, {}, {}};
-    std::map<std::string, row_under_way> rows;
+    service_under_way service;
     const auto prefix = service_by_name_table::of_name(name);
     for (auto keys = txn_.scan<service_by_name_table>(prefix); keys.next();) {
       const auto instance = txn_.get<service_table>(keys.key().substr(prefix.size()));
-      if (!instance || (wanted_ && !wanted_(whole_instance(txn_, *instance))))
-        continue;
-      auto& row = rows[instance->service()];
-      row.add(*instance);
-      const auto own = tally_of(instance->node(), instance->id());
-      row.add(own);
-      const auto& of_node = tally_of_node(instance->node());
-      if (row.nodes.insert(folded(instance->node())).second)
-        row.add(of_node);
-      if (own.critical + of_node.critical > 0)
-        row.row.set_failing_count(row.row.failing_count() + 1);
-      auto whole = own;
-      whole += of_node;
-      add_instance(counted.health[instance->service()], whole.worst());
-      if (instance->kind() == "connect-proxy")
-        count_proxy(*instance, own, counted);
-      else if (instance->kind().empty())
-        counted.instances[instance->service()].push_back(
-            {identity_hash(instance->node(), instance->id()), whole.critical > 0});
+      if (instance && (!wanted_ || wanted_(whole_instance(txn_, *instance))))
+        service.add(*instance, tally_of(instance->node(), instance->id()),
+                    tally_of_node(instance->node()));
     }
-    for (auto& [exact, instances] : counted.instances)
-      std::ranges::sort(instances, {}, &counted_instance::identity);
-    for (auto& [exact, row] : rows)
-      counted.rows.push_back(row.finish(exact, datacenter_));
-    return counted;
+    return service.finish(name, index, datacenter_);
   }
 
  private:
-  void count_proxy(const NodeService& proxy, const check_tally& own, counted_service& into) {
-    const auto& destination = proxy.proxy().destination_service_name();
-    auto& proxies = into.destinations[destination];
-    if (destination != proxy.service()) {  // else its row has them already
-      proxies.own += own;
-      proxies.each.push_back({identity_hash(proxy.node()),
-                              identity_hash(proxy.node(), proxy.proxy().destination_service_id()),
-                              own});
-    }
-    proxies.of_nodes[folded(proxy.node())] = tally_of_node(proxy.node());
-    proxies.are_transparent = proxies.are_transparent && proxy.proxy().mode() == "transparent";
-  }
   check_tally tally_of(const std::string& node, const std::string& service_id) const {
     check_tally tally;
     for (const auto& check : checks_of_instance(txn_, node, service_id))
@@ -340,12 +358,13 @@ void add_proxies(const counted_services& services, const proxy_groups& groups,
   }
 }
 
-// Those that changed after out.changed_since().
-void add_rows(const read_transaction& txn, const counted_services& services,
+// Those that changed after out.changed_since(). If that is 0, `txn` may be null.
+void add_rows(const read_transaction* txn, const counted_services& services,
               const messages::ServicesOverviewQuery& query, messages::ServicesOverview& out) {
   const auto since = out.changed_since();
   const auto has_mesh_news = [&](std::string_view service) {
-    return since == 0 || txn.get<index_table>(index_names::connect(service)).value_or(0) > since;
+    return txn == nullptr || since == 0 ||
+           txn->get<index_table>(index_names::connect(service)).value_or(0) > since;
   };
   std::map<std::string_view, proxy_groups> by_destination;
   for (const auto& service : services) {
@@ -433,7 +452,7 @@ std::uint64_t service_overviews::read(const read_transaction& txn,
     out.set_changed_since(since);
   else if (!txn.spend(services.size() * rows_a_service))
     return 0;
-  add_rows(txn, services, query, out);
+  add_rows(&txn, services, query, out);
   return index;
 }
 
@@ -471,8 +490,29 @@ void service_overviews::subtract_sidecars(
 std::uint64_t read_chosen_services(const read_transaction& txn,
                                    const messages::ServicesOverviewQuery& query,
                                    const instance_choice& wanted, messages::ServicesOverview& out) {
-  add_rows(txn, service_counter(txn, wanted).count_all({}), query, out);
+  add_rows(&txn, service_counter(txn, wanted).count_all({}), query, out);
   return overview_index(txn);
+}
+
+void summarize_instances(messages::ServiceHealth all, const messages::ServicesOverviewQuery& query,
+                         messages::ServicesOverview& out) {
+  std::map<std::string, service_under_way> by_name;
+  std::string datacenter;
+  for (auto& instance : *all.mutable_instances()) {
+    check_tally own;
+    check_tally of_node;
+    for (const auto& check : instance.checks())
+      (check.service_id().empty() ? of_node : own).add(check.status());
+    if (datacenter.empty())
+      datacenter = instance.node().datacenter();
+    instance.mutable_service()->set_node(instance.node().node());
+    by_name[folded(instance.service().service())].add(instance.service(), own, of_node);
+  }
+  counted_services services;
+  for (auto& [name, service] : by_name)
+    services.push_back(
+        std::make_shared<const counted_service>(service.finish(name, 1, datacenter)));
+  add_rows(nullptr, services, query, out);
 }
 
 }  // namespace troupe::storage

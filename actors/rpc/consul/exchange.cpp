@@ -170,7 +170,7 @@ exchange::slot* exchange::find_response(call_kind kind, std::string_view method,
     return nullptr;
   }
   has_written_ = has_written_ || writes;
-  if (!writes)
+  if (!writes && std::ranges::count(used_, &found) == 0)
     used_.push_back(&found);
   return &found;
 }
