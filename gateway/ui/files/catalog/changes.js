@@ -45,7 +45,7 @@ const without_entries = {
 /** @param {import("../core/timeline.js").Timeline} timeline @param {number} count @param {string[]} [kinds] */
 export function change_list(timeline, count, kinds) {
   const entries = timeline.entries.filter(entry => !kinds || kinds.includes(entry.Kind)).slice(0, count);
-  if (entries.length === 0) return note(without_entries[timeline.state]);
+  if (entries.length === 0) return note(`${without_entries[timeline.state]} ${timeline.error}`.trim());
   /** @param {any} entry */
   const item = entry =>
     h(

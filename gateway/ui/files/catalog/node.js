@@ -1,6 +1,6 @@
 // One node: its checks, instances and sessions.
 import {action} from "../core/actions.js";
-import {get, part, write} from "../core/api.js";
+import {get, message_of, part, write} from "../core/api.js";
 import {confirm, notify, prompt} from "../core/dialogs.js";
 import {card, h, link, note, quiet, redraw, status, table, tag, user_text} from "../core/dom.js";
 import {is_down, is_exclusion, worst} from "../core/health.js";
@@ -51,8 +51,9 @@ function instance_table(node) {
   ];
 }
 
-/** @param {string[] | undefined} keys */
+/** @param {string[] | string | undefined} keys A text says why they are unknown. */
 function held_keys(keys) {
+  if (typeof keys === "string") return keys;
   if (!keys?.length) return keys ? "-" : "";
   const links = keys
     .slice(0, keys_shown_max)
@@ -73,7 +74,7 @@ function destroy_action({ID: id, Name: name, Node: node, Behavior: behavior}) {
   return action("Destroy", destroy, {needs: {resource: "session", segment: node}, class: "danger"});
 }
 
-/** @param {any[]} sessions @param {Map<string, string[]>} held */
+/** @param {any[]} sessions @param {Map<string, string[] | string>} held */
 function session_table(sessions, held) {
   const cells = sessions.map(one => [
     user_text(one.Name || "-"),
@@ -145,7 +146,7 @@ export function open(here, frame) {
   let node = null;
   /** @type {any[] | null} */
   let sessions = null;
-  /** @type {Map<string, string[]>} */
+  /** @type {Map<string, string[] | string>} */
   const held = new Map();
   let distance = "";
   let version = "";
@@ -203,7 +204,7 @@ export function open(here, frame) {
       if (frame.closed || sessions !== current) return;
       await get(`kv/?keys&url-encoded&session=${part(id)}`).then(
         keys => held.set(id, (keys || []).map(decoded)),
-        () => {},
+        error => held.set(id, `Unknown: ${message_of(error)}`),
       );
       draw();
     }

@@ -12,12 +12,16 @@ export class Timeline {
     this.newest = new Map();
     /** @type {"loading" | "failed" | "filtered" | "complete"} */
     this.state = "loading";
-    const on_error = () => {
+    this.error = "";
+    /** @param {Error} error */
+    const on_error = error => {
+      this.error = `Cause: ${error.message}`;
       this.state = "failed";
       changed();
     };
     /** @param {any[] | null} body @param {import("./http.js").Meta} meta */
     const take = (body, meta) => {
+      this.error = "";
       this.state = meta.filtered ? "filtered" : "complete";
       this.newest = new Map();
       for (const entry of body || []) {
