@@ -164,6 +164,9 @@ constexpr std::pair<std::string_view, std::string_view> remedies[] = {
     {"agent_token",
      "Give the agent a token with node:write for its name: `troupe acl set-agent-token agent "
      "SECRET`. See acls.md#agent-tokens."},
+    {"consul_quorum",
+     "Start or reconnect a majority of the servers that `troupe operator raft list-peers -stale` "
+     "lists."},
     {"dns_token",
      "Run `troupe secure dns` once for all enrolled agents, or correct acl.tokens.dns on this one. "
      "See secure.md#dns."},
@@ -174,6 +177,7 @@ constexpr std::pair<std::string_view, std::string_view> remedies[] = {
      "Gossip finds no live server. Start the servers, or check retry_join, the gossip key, and TCP "
      "and UDP on the gossip port. See gossip.md."},
     {"limit", "Reduce the load, or raise that limit. See limits.md."},
+    {"needs_servers", "Turn it off until the servers run troupe. See migration.md."},
     {"server_service",
      "Start that server, or register the service elsewhere. If both are gone for good, run `troupe "
      "force-leave -prune{}`."},

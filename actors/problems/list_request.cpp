@@ -9,6 +9,7 @@
 #include "actors/problems/problem_list.hpp"
 #include "actors/runtime/knowledge.hpp"
 #include "actors/runtime/outside.hpp"
+#include "messages/cluster/raft.pb.h"
 #include "messages/failure_text.hpp"
 
 namespace troupe::actors::problems {
@@ -53,8 +54,38 @@ class list_request : public std::enable_shared_from_this<list_request> {
     ++missing_;
     ask<m::ProblemList>(self_, needs_.router, std::move(query),
                         [request = shared_from_this(), datacenter](const auto& found) {
-                          request->on_result(datacenter, found);
+                          if (!found && datacenter == request->needs_.datacenter &&
+                              found.error().reason == m::error_reason::servers_not_upgraded)
+                            request->probe_servers(found.error());
+                          else
+                            request->on_result(datacenter, found);
                         });
+  }
+
+  // The link refuses without a round trip, so that says nothing about the servers or the token.
+  void probe_servers(const m::failure& refusal) {
+    ask<m::RaftStatus>(self_, needs_.router, m::RaftStatusQuery{},
+                       [this, alive = shared_from_this(), refusal](const auto& raft) {
+                         lacks_leader_ = raft && raft->leader_address().empty();
+                         if (raft && needs_.access && !needs_.access->find(query_.context()))
+                           return resolve_caller(refusal);
+                         on_result(needs_.datacenter, raft ? refusal : raft.error());
+                       });
+  }
+
+  void resolve_caller(const m::failure& refusal) {
+    m::AclRightsQuery query;
+    query.mutable_context()->set_token(query_.context().token());
+    query.mutable_options()->set_consistency(lacks_leader_ ? m::STALE : m::LEADER);
+    ask<m::AclRights>(self_, needs_.router, std::move(query),
+                      [this, alive = shared_from_this(), refusal](const auto& rights) {
+                        if (!rights)
+                          return on_result(needs_.datacenter, rights.error());
+                        if (!rights->known() && rights->bootstrapped())
+                          return on_result(needs_.datacenter, unknown_token(true));
+                        caller_ = caller_with(*rights, needs_.access->default_allow());
+                        on_result(needs_.datacenter, refusal);
+                      });
   }
 
   void on_result(const std::string& datacenter, const m::result<m::ProblemList>& found) {
@@ -78,6 +109,8 @@ class list_request : public std::enable_shared_from_this<list_request> {
   }
 
   may_read caller_access() const {
+    if (caller_)
+      return read_access_of(caller_);
     const auto who =
         needs_.access ? needs_.access->find(query_.context()) : m::result<caller_ptr>(nullptr);
     return who ? read_access_of(*who) : may_read([](auto, auto) { return false; });
@@ -122,8 +155,10 @@ class list_request : public std::enable_shared_from_this<list_request> {
     m::ProblemSource source;
     source.set_datacenter(datacenter);
     source.set_checked_at(unix_now_ns());
-    const auto reason =
-        why.code == m::errc::unknown_request ? "Its servers predate 0.12.0" : m::text_of(why);
+    const bool is_unsupported = why.reason == m::error_reason::servers_not_upgraded;
+    const auto reason = why.code == m::errc::unknown_request && !is_unsupported
+                            ? "Its servers predate 0.12.0"
+                            : m::text_of(why);
     if (datacenter != needs_.datacenter) {
       auto notice = unchecked("datacenter " + datacenter, reason);
       if (why.code == m::errc::no_path)
@@ -142,12 +177,25 @@ class list_request : public std::enable_shared_from_this<list_request> {
         found.push_back(each);
       else if (auto cause = public_cause(each))
         found.push_back(*std::move(cause));
+      else if (is_unsupported)
+        found.push_back(hidden_problems());
     }
     found.push_back(unchecked(wants_all() ? "any datacenter" : "datacenter " + datacenter, reason));
+    if (is_unsupported) {
+      found.back().set_impact(
+          "Failing health checks, and problems of the servers and of other agents, are not listed");
+      found.back().set_next_step(
+          "Keep your monitoring of these until the servers run troupe. See migration.md.");
+    }
     const bool has_responded =
         is_conclusive(why) || why.code == m::errc::forbidden || why.code == m::errc::overloaded;
     if (needs_.leads != nullptr && !needs_.leads->leader_known())
       found.push_back(no_leader(needs_.datacenter));
+    else if (lacks_leader_)
+      found.push_back(make_problem({.kind = "no_leader",
+                                    .severity = critical,
+                                    .title = "This agent's server sees no leader in " + datacenter,
+                                    .remedy = "consul_quorum"}));
     else if (needs_.leads == nullptr && !has_responded)
       found.push_back(
           make_problem({.kind = "servers_unreachable",
@@ -167,6 +215,9 @@ class list_request : public std::enable_shared_from_this<list_request> {
   caf::typed_response_promise<m::ProblemList> response_;
   m::ProblemList list_;
   int missing_ = 0;
+  // From probe_servers().
+  bool lacks_leader_ = false;
+  caller_ptr caller_;
 };
 
 }  // namespace

@@ -9,6 +9,7 @@
 #include <caf/actor_registry.hpp>
 #include <caf/stateful_actor.hpp>
 #include <caf/typed_event_based_actor.hpp>
+#include <fmt/format.h>
 
 #include "actors/problems/agent_reports.hpp"
 #include "actors/problems/announcer.hpp"
@@ -125,6 +126,20 @@ class monitor_state {
         until_cleared);
   }
 
+  // Some send nothing until they are needed, so their own requests would fail too late.
+  void hold_idle_features(const m::result<m::Problems>& response) {
+    std::vector<condition> idle;
+    if (!response && response.error().reason == m::error_reason::servers_not_upgraded) {
+      for (const auto& each : needs_.server_features())
+        idle.push_back({.kind = "task",
+                        .subject = each,
+                        .title = each + " has no effect on {node}",
+                        .cause = "The servers run Consul",
+                        .remedy = "needs_servers"});
+    }
+    idle_features_ = hold_conditions(std::move(idle));
+  }
+
   void send_report() {
     const std::string source = "the agents";
     auto report = make_report(needs_.node, lasting_);
@@ -139,6 +154,7 @@ class monitor_state {
         reported_ = content;
         reported_at_ = now().steady;
         unreported_since_.reset();
+        hold_idle_features(all);
       } else if (!unreported_since_) {
         unreported_since_ = now().wall;
       }
@@ -301,6 +317,7 @@ class monitor_state {
   std::map<std::string, steady_time> due_;  // by source; max(): a request is under way
   problem_sources own_;
   problem_sources cluster_;
+  held_conditions idle_features_;
   bool has_news_ = true;
   problem_set lasting_;    // of own_
   problem_set announced_;  // the same, without those that the servers must confirm

@@ -23,6 +23,8 @@ struct monitor_needs {
   caf::actor pool;  // the LAN's gossip_member
 
   std::function<std::size_t()> pool_members;
+  // The settings in effect that do nothing under Consul's servers.
+  std::function<std::vector<std::string>()> server_features;
 
   // Of a server. Both outlive the actor.
   const storage::environment* state = nullptr;

@@ -338,7 +338,8 @@ void local_registry_state::on_not_proposed(const caf::error& why, const step_gro
     return steps_ended();
   }
   const bool is_for_itself = failed.code == errc::forbidden || failed.code == errc::bad_request ||
-                             failed.code == errc::too_large;
+                             failed.code == errc::too_large ||
+                             failed.reason == m::error_reason::servers_not_upgraded;
   // One of them is meant, or a server of an older version does not know them together.
   if (group.size() > 1 && (is_for_itself || failed.code == errc::unknown_request)) {
     for (const auto step : group)

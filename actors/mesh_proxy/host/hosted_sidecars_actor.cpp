@@ -16,12 +16,14 @@
 #include "actors/mesh_proxy/host/host_launch.hpp"
 #include "actors/mesh_proxy/host/host_supervisor.hpp"
 #include "actors/rpc/writes.hpp"
+#include "actors/runtime/conditions.hpp"
 #include "actors/runtime/errors.hpp"
 #include "actors/runtime/io_actor.hpp"
 #include "actors/runtime/outside.hpp"
 #include "actors/runtime/query_ticket.hpp"
 #include "actors/telemetry/log.hpp"
 #include "messages/command.pb.h"
+#include "messages/error_reason.hpp"
 #include "messages/failure_text.hpp"
 #include "messages/mesh/central_config.hpp"
 #include "messages/mesh/intention_commands.pb.h"
@@ -350,7 +352,16 @@ class hosted_sidecars final : public io_actor<hosted_sidecars_actor> {
     };
     request(needs_.router, caf::infinite, std::move(proposal))
         .then([finish](const m::CommandResult& outcome) { finish(outcome.error()); },
-              [finish](const caf::error& why) { finish(text_of(why)); });
+              [finish](const caf::error& why) {
+                if (from_caf(why).reason == m::error_reason::servers_not_upgraded)
+                  raise_condition({.kind = "task",
+                                   .subject = "audit",
+                                   .title = "A sidecar on {node} cannot record its connections",
+                                   .cause = text_of(why),
+                                   .remedy = "needs_servers"},
+                                  std::chrono::minutes{1});
+                finish(text_of(why));
+              });
   }
 
   void report_traffic(m::TrafficReport traffic, const std::string& token,

@@ -31,6 +31,15 @@ void agent_actors::start_problem_monitor() {
   examine();
   auto& home = *host.threads.front();
   home.post([&home, examine] { repeat_disk_work(home, examine); });
+  const auto server_features = [observed = members.observed,
+                                checks = config.external_checks.enabled] {
+    std::vector<std::string> names;
+    if (observed->load())
+      names.emplace_back("exclude_unresponsive_nodes");
+    if (checks)
+      names.emplace_back("external_checks");
+    return names;
+  };
   const auto monitor = host.own(actors::problems::spawn_problem_monitor(
       *host.system, {.datacenter = config.datacenter,
                      .node = config.node_name,
@@ -39,6 +48,7 @@ void agent_actors::start_problem_monitor() {
                      .pool = caf::actor_cast<caf::actor>(members.gossip->lan()),
 
                      .pool_members = members.counter(),
+                     .server_features = server_features,
 
                      .state = config.server ? &data.storage.machine->state() : nullptr,
                      .leads = config.server ? &view.leads : nullptr,
