@@ -7,7 +7,6 @@
 #include <fmt/format.h>
 
 #include "deploy/agent/migrate/findings.hpp"
-#include "deploy/agent/node/preflight.hpp"
 #include "gateway/cli/json_text.hpp"
 #include "gateway/cli/response_check.hpp"
 #include "gateway/grpc/envoy_versions.hpp"
@@ -116,20 +115,6 @@ void check_datacenters(const api_client& client, const object& settings, finding
                  fmt::join(order, ", "))});
 }
 
-void check_envoy(const object& self, findings& found) {
-  const auto supported =
-      gateway::cli::strings_in(object_at(object_at(self, "xDS"), "SupportedProxies"), "envoy");
-  const auto oldest = gateway::grpc::envoy_versions.back();
-  if (std::ranges::any_of(supported,
-                          [&](const auto& each) { return release_of(each) < release_of(oldest); }))
-    found.add({severity::warning, "envoy",
-               fmt::format("This Consul supports Envoy {}; troupe needs {} or later. The API does "
-                           "not show which versions run.",
-                           fmt::join(supported, ", "), oldest),
-               "Read /server_info on each Envoy's admin port. Upgrade older ones before or with "
-               "their agent."});
-}
-
 void check_settings(const object& settings, findings& found) {
   if (text_at(settings, "VersionMetadata").starts_with("ent"))
     found.add({severity::warning, "enterprise",
@@ -143,8 +128,7 @@ void check_settings(const object& settings, findings& found) {
   if (bool_at(settings, "AutoEncryptAllowTLS") || bool_at(settings, "AutoEncryptTLS"))
     found.add({severity::note, "certificates",
                "Clients with auto_encrypt request a new certificate when troupe first starts.",
-               "Switch them after the restore. With ACLs, each needs an agent token with "
-               "node:write."});
+               "With ACLs, give each an agent token with node:write."});
   const auto auto_config = object_at(settings, "AutoConfig");
   if (bool_at(auto_config, "Enabled") || bool_at(object_at(auto_config, "Authorizer"), "Enabled"))
     found.add({severity::warning, "certificates",
@@ -174,6 +158,20 @@ void check_member(const object& member, bool servers_have_acls, findings& found)
 }
 
 }  // namespace
+
+void check_envoy(const object& self, findings& found) {
+  const auto supported =
+      gateway::cli::strings_in(object_at(object_at(self, "xDS"), "SupportedProxies"), "envoy");
+  const auto oldest = gateway::grpc::envoy_versions.back();
+  if (std::ranges::any_of(supported,
+                          [&](const auto& each) { return release_of(each) < release_of(oldest); }))
+    found.add({severity::warning, "envoy",
+               fmt::format("This Consul supports Envoy {}; troupe needs {} or later. The API does "
+                           "not show which versions run.",
+                           fmt::join(supported, ", "), oldest),
+               "Read /server_info on each Envoy's admin port. Upgrade older ones before or with "
+               "their agent."});
+}
 
 messages::result<std::string> check_agent(const api_client& client, findings& found) {
   const auto response =
@@ -227,12 +225,8 @@ void check_members(const api_client& client, std::set<std::string> expected, fin
     found.add(hidden, node);
 }
 
-void check_configuration(const std::vector<std::string>& paths, const std::string& datacenter,
-                         findings& found) {
-  if (paths.empty())
-    return found.add({severity::note, "configuration", "No configuration files were given.",
-                      "Run the check with -config-dir on each kind of host."});
-  const auto config = preflight(paths, {}, consul_state::allowed);
+void check_configuration(const messages::result<agent_config>& config,
+                         const std::string& datacenter, findings& found) {
   if (!config)
     return found.add({severity::blocker, "configuration", config.error().detail,
                       "Correct it and check again. Put settings that the agent gets as flags into "

@@ -128,19 +128,6 @@ void check_service(const messages::NodeService& service, findings& found) {
     check_mesh_message(service.proxy(), subject, found);
 }
 
-void check_health_check(const messages::HealthCheck& check, findings& found) {
-  const auto subject = check.node() + "/" + check.check_id();
-  if (check.type() == "os_service")
-    found.add({severity::blocker, "checks", "os_service checks are not supported.",
-               "Use a script check, such as `systemctl is-active NAME`."},
-              subject);
-  if (check.type() == "script" || check.type() == "docker")
-    found.add({severity::note, "checks",
-               "Script and Docker checks work, but troupe's systemd unit runs them in a sandbox.",
-               "With that unit, allow the paths and sockets that they need in a drop-in."},
-              subject);
-}
-
 template <class Table>
 std::optional<typename Table::value> row_of(const saved_state& state) {
   if (state.where().first != Table::slot)
@@ -181,6 +168,19 @@ void check_record(const saved_state& state, std::set<std::string>& agents, findi
 }
 
 }  // namespace
+
+void check_health_check(const messages::HealthCheck& check, findings& found) {
+  const auto subject = check.node() + "/" + check.check_id();
+  if (check.type() == "os_service")
+    found.add({severity::blocker, "checks", "os_service checks are not supported.",
+               "Use a script check, such as `systemctl is-active NAME`."},
+              subject);
+  if (check.type() == "script" || check.type() == "docker")
+    found.add({severity::note, "checks",
+               "Script and Docker checks work, but troupe's systemd unit runs them in a sandbox.",
+               "With that unit, allow the paths and sockets that they need in a drop-in."},
+              subject);
+}
 
 std::set<std::string> check_stored_data(const gateway::cli::api_client& client, findings& found,
                                         const gateway::cli::terminal& with) {

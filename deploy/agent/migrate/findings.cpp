@@ -1,7 +1,9 @@
 #include "deploy/agent/migrate/findings.hpp"
 
 #include <array>
+#include <filesystem>
 
+#include <boost/algorithm/string/replace.hpp>
 #include <boost/json.hpp>
 #include <fmt/format.h>
 
@@ -21,16 +23,16 @@ bool findings::is_ready() const {
   return all_.empty() || all_.begin()->first.level > severity::unchecked;
 }
 
-void findings::print(bool as_json, const gateway::cli::terminal& with) const {
+std::string findings::render(const char* scope, const char* goal, boost::json::array& list) const {
   constexpr std::array names{"blocker", "unchecked", "warning", "note"};
   std::array<int, names.size()> totals{};
-  boost::json::array list;
   std::string text;
   for (const auto& [what, of] : all_) {
     const auto level = static_cast<std::size_t>(what.level);
     ++totals.at(level);
     list.push_back(
         boost::json::object{{"Severity", names.at(level)},
+                            {"Scope", scope},
                             {"Topic", what.topic},
                             {"Message", what.text},
                             {"Remedy", what.remedy},
@@ -43,12 +45,45 @@ void findings::print(bool as_json, const gateway::cli::terminal& with) const {
       text += fmt::format("    and {} more\n", of.count - of.first.size());
     text += "  Remedy: " + what.remedy + "\n\n";
   }
+  return fmt::format("{}{} to {}. Blockers: {}, not checked: {}, warnings: {}\n", text,
+                     is_ready() ? "Ready" : "Not ready", goal, totals[0], totals[1], totals[2]);
+}
+
+void findings::print(bool as_json, const gateway::cli::terminal& with) const {
+  boost::json::array list;
+  const auto text = render("datacenter", "migrate", list);
   if (as_json)
     return gateway::cli::show_json(
         boost::json::value(boost::json::object{{"Ready", is_ready()}, {"Findings", list}}), with);
-  with.out(fmt::format("{}{}. Blockers: {}, not checked: {}, warnings: {}\n", text,
-                       is_ready() ? "Ready to migrate" : "Not ready to migrate", totals[0],
-                       totals[1], totals[2]));
+  with.out(text);
+}
+
+void findings::print_for_host(const findings& datacenter, const std::vector<std::string>& paths,
+                              bool as_json, const gateway::cli::terminal& with) const {
+  boost::json::array list;
+  const auto own = render("host", "switch this host", list);
+  const auto later = datacenter.render("datacenter", "move the servers", list);
+  if (as_json)
+    return gateway::cli::show_json(
+        boost::json::value(boost::json::object{
+            {"Ready", is_ready()}, {"DatacenterReady", datacenter.is_ready()}, {"Findings", list}}),
+        with);
+  with.out(
+      fmt::format("== Later, to move the servers (this host can switch before)\n\n{}\n"
+                  "== This host, under Consul's servers\n\n{}",
+                  later, own));
+  if (!all_.empty() && all_.begin()->first.level == severity::blocker)
+    return;
+  std::string flags;
+  for (std::error_code ignored; const auto& path : paths)
+    flags += fmt::format(" -config-{}='{}'",
+                         std::filesystem::is_directory(path, ignored) ? "dir" : "file",
+                         boost::algorithm::replace_all_copy(path, "'", R"('\'')"));
+  with.out(
+      fmt::format("\nAs the agent's user, with its PID and its other flags:\n"
+                  "  Switch:   kill -KILL PID; troupe agent{0}\n"
+                  "  Go back:  kill -KILL PID; consul agent{0}\n",
+                  flags));
 }
 
 }  // namespace troupe::agent::migrate

@@ -9,6 +9,9 @@
 #include <tuple>
 #include <vector>
 
+#include <boost/json.hpp>
+
+#include "deploy/agent/config/agent_config.hpp"
 #include "gateway/cli/api_client.hpp"
 #include "gateway/cli/command.hpp"
 
@@ -34,8 +37,14 @@ class findings {
   // Nothing blocks, and every check ran.
   bool is_ready() const;
   void print(bool as_json, const gateway::cli::terminal& with) const;
+  // For one client's findings. Those of the `datacenter` do not block it.
+  void print_for_host(const findings& datacenter, const std::vector<std::string>& paths,
+                      bool as_json, const gateway::cli::terminal& with) const;
 
  private:
+  // Returns them as text, which ends with whether they allow `goal`.
+  std::string render(const char* scope, const char* goal, boost::json::array& list) const;
+
   struct subjects {
     std::vector<std::string> first;
     std::size_t count = 0;
@@ -51,7 +60,15 @@ std::set<std::string> check_stored_data(const gateway::cli::api_client& client, 
 messages::result<std::string> check_agent(const gateway::cli::api_client& client, findings& found);
 void check_members(const gateway::cli::api_client& client, std::set<std::string> expected,
                    findings& found);
-void check_configuration(const std::vector<std::string>& paths, const std::string& datacenter,
-                         findings& found);
+void check_configuration(const messages::result<agent_config>& config,
+                         const std::string& datacenter, findings& found);
+void check_health_check(const messages::HealthCheck& check, findings& found);
+// `self` is the response of /v1/agent/self.
+void check_envoy(const boost::json::object& self, findings& found);
+
+// Whether this host has the data directory of a client with that configuration.
+bool is_local_client(const agent_config& config);
+void check_host(const gateway::cli::api_client& client, const agent_config& config,
+                findings& found);
 
 }  // namespace troupe::agent::migrate

@@ -9,6 +9,7 @@
 #include "deploy/agent/commands/commands.hpp"
 #include "deploy/agent/migrate/compare.hpp"
 #include "deploy/agent/migrate/findings.hpp"
+#include "deploy/agent/node/preflight.hpp"
 #include "gateway/cli/command_context.hpp"
 #include "gateway/cli/json_text.hpp"
 #include "gateway/cli/output_format.hpp"
@@ -47,7 +48,23 @@ int run_check(cli::command_context& ctx) {
   else
     found.add({severity::unchecked, "agent", "The agents of " + datacenter + " were not checked.",
                "Run the check against an agent of that datacenter, with agent:read."});
-  check_configuration(paths, datacenter, found);
+  if (paths.empty()) {
+    found.add({severity::note, "configuration", "No configuration files were given.",
+               "Run the check with -config-dir on each kind of host."});
+  } else if (const auto config = preflight(paths, {}, consul_state::allowed);
+             config && datacenter == *local && is_local_client(*config)) {
+    findings host;
+    check_configuration(config, datacenter, host);
+    check_host(ctx.client, *config, host);
+    host.print_for_host(found, paths, ctx.is_json(), ctx);
+    return host.is_ready() ? 0 : exit_with_findings;
+  } else {
+    check_configuration(config, datacenter, found);
+    if (config && !config->server)
+      found.add({severity::note, "configuration",
+                 "This client was not checked for running under Consul's servers.",
+                 "Run the check on its host, without -datacenter."});
+  }
   found.print(ctx.is_json(), ctx);
   return found.is_ready() ? 0 : exit_with_findings;
 }
@@ -182,7 +199,11 @@ std::vector<gateway::cli::command> migrate_commands() {
       {"migrate check", "Report what would not carry over from Consul", "[options]",
        "Reads a running Consul's settings, members and a snapshot, and optionally an agent's "
        "configuration files. Reports what troupe does not support, each with a remedy. It changes "
-       "nothing, but the snapshot needs a management token.\n\nExits with 0 if nothing blocks the "
+       "nothing, but the snapshot needs a management token.\n\n"
+       "On a client's host, with its configuration, it also probes the servers' RPC port, and "
+       "reports whether troupe can replace that one agent. Only this part then decides the exit "
+       "code, and it needs no management token.\n\n"
+       "Exits with 0 if nothing blocks the "
        "migration and every check ran, with 2 if not, and with 1 on an error.",
        "$0 migrate check -config-dir=/etc/consul.d\n$0 migrate check -format=json",
        migrate::run_check},
