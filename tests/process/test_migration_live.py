@@ -300,7 +300,7 @@ def test_a_datacenter_moves_and_returns_while_its_mesh_serves(hosts, mesh, tmp_p
         for each in dc.servers:
             each.return_consul_data()
             each.run(CONSUL)
-        eventually(lambda: MIXED in ask(dc.clients[0], "GET", "/v1/kv/lock", holder).text, "the error naming Consul")
+        eventually(lambda: ask(dc.clients[0], "GET", "/v1/kv/lock", holder).status == 200, "a troupe client under Consul's servers")
         dc.wait_until_whole(dc.root)
         switch_clients(CONSUL, Host.return_consul_data)
         assert_working()
@@ -313,24 +313,26 @@ def test_a_datacenter_moves_and_returns_while_its_mesh_serves(hosts, mesh, tmp_p
 
 
 @pytest.mark.parametrize("tls", [False, True])
-def test_mixed_agents_name_the_cause(hosts, tmp_path, tls):
+def test_only_a_troupe_client_can_use_the_other_programs_servers(hosts, tmp_path, tls):
     settings, client_tls = tls_of(tmp_path) if tls else ({}, {})
     for server_binary, client_binary in ((CONSUL, BINARY), (BINARY, CONSUL)):
         name = os.path.basename(server_binary)
-        server = hosts(f"{name}-server", settings | {"server": True, "bootstrap": True})
-        client = hosts(f"{name}-client", settings | {"retry_join": [f"{HOST}:{server.ports['serf_lan']}"], "retry_interval": "1s"})
+        enrollment = {"connect": {"enabled": True}, "auto_encrypt": {"allow_tls": tls}}
+        server = hosts(f"{name}-server", settings | enrollment | {"server": True, "bootstrap": True})
+        joining = {"retry_join": [f"{HOST}:{server.ports['serf_lan']}"], "retry_interval": "1s"}
+        client = hosts(f"{name}-client", settings | joining)
         server.run(server_binary)
         client.run(client_binary)
         if server_binary == CONSUL:
-            eventually(lambda client=client, name=name: f'"{name}-server" runs Consul: {MIXED}' in client.get("/v1/kv/a").text, "the error")
-        ours = client if server_binary == CONSUL else server
-        eventually(lambda ours=ours: MIXED in ours.log_text(), "the log line")
-        assert "non-TLS" not in ours.log_text()
+            eventually(lambda client=client: client.put("/v1/kv/a", "1").status == 200, "a write")
+        else:
+            eventually(lambda server=server: MIXED in server.log_text(), "the log line")
+        assert "non-TLS" not in (client if server_binary == CONSUL else server).log_text()
         if tls and server_binary == CONSUL:
-            enrolling = hosts("enrolling", client_tls | {"auto_encrypt": {"tls": True}, "retry_join": [HOST]})
+            enrolling = hosts("enrolling", client_tls | joining | {"auto_encrypt": {"tls": True}})
             enrolling.ports["server"] = server.ports["server"]
             enrolling.run(BINARY)
-            eventually(lambda enrolling=enrolling: MIXED in enrolling.log_text(), "the hint")
+            eventually(lambda enrolling=enrolling: enrolling.get("/v1/kv/a?raw").text == "1", "a read with auto_encrypt")
         server.kill()
         client.kill()
 
