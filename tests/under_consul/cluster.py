@@ -1,5 +1,7 @@
 """Datacenters of real Consul servers, and hosts that run either program. $CONSUL names Consul's binary."""
 
+import contextlib
+import http.client
 import json
 import os
 import subprocess
@@ -61,6 +63,12 @@ class Host(agent):
         response = ask(self, method, f"/v1/{path}", self.root if token is None else token, body)
         assert response.status == 200, f"{method} {path}: {response.status} {response.text}"
         return response.json() if response.body and "json" in response.headers.get("content-type", "") else response.body
+
+    def watch(self, path, index):
+        """Sends a blocking query; `path` has a query string. Returns its connection, for `with`."""
+        connection = http.client.HTTPConnection("127.0.0.1", self.port, timeout=TIMEOUT)
+        connection.request("GET", f"/v1/{path}&index={index}", headers={"X-Consul-Token": self.root})
+        return contextlib.closing(connection)
 
     def cli(self, binary, *words, token=None):
         known = {"CONSUL_HTTP_ADDR": f"127.0.0.1:{self.port}", "CONSUL_HTTP_TOKEN": self.root if token is None else token}
