@@ -9,7 +9,7 @@ from runner.previous import previous_jobs
 from runner.sanitize import SANITIZERS, sanitize_jobs
 from upgrade.old_release import RELEASES
 
-DEFAULT = "unit process faults gossip conformance acl sweeps python go official plugged runner".split()
+DEFAULT = "unit process faults gossip conformance acl sweeps under-consul python go official plugged runner".split()
 CI = "lint tidy sanitized package roots".split()
 UPGRADES = [f"upgrade-{release}" for release in RELEASES]
 ROOTS = ["debian12", "debian13"]
@@ -86,6 +86,7 @@ def default_jobs(slots):
         OfficialTests(section="official", arguments=official, slots=quarter, needs=("build troupe", "prepare official")),
         Pytest(section="acl", arguments=[TESTS / "acl_matrix"], options=not_alone, timeout=600),
         Pytest(section="sweeps", arguments=[TESTS / "sweeps"], options=not_alone, timeout=900),
+        Pytest(section="under-consul", arguments=[TESTS / "under_consul"], options=not_alone, timeout=300),
         Pytest(section="plugged", arguments=[TESTS / "plugged"], timeout=900, **plugged),
         Pytest(section="process", detail="SEALED=1", arguments=process_files(SECURED), environment={"SEALED": "1"}),
         Pytest(section="process", detail="programs", arguments=late, options=not_alone, timeout=300, needs=PROGRAMS, locks=("load",)),
@@ -164,11 +165,12 @@ def release_jobs(slots, seed):
         options = ("-s", "-k", keyword)
         return Pytest(section=section, arguments=[TESTS / path], options=options, alone=True, live=True, **more)
 
+    go_tests = (*AGENT_AND_PYTHON, "prepare official")
     image_tools = (*AGENT_AND_PYTHON, "prepare kubernetes", "install buildah")
     return [
         *(part(f"upgrade-{old}", "upgrade", old, timeout=600, needs=(*AGENT_AND_PYTHON, f"build {old}")) for old in RELEASES),
         *previous_jobs(slots),
-        Pytest(section="consul", arguments=marked_files("consul"), options=("-m", "consul"), timeout=1800, alone=True),
+        Pytest(section="consul", arguments=marked_files("consul"), options=("-m", "consul"), timeout=1800, alone=True, needs=go_tests),
         *full_size_jobs(),
         Job(section="full-tidy", arguments=[TESTS / "tidy/clang_tidy", BUILD, "--new"], idle=True, **AFTER_BUILDS),
         *seeded_jobs(seed),
