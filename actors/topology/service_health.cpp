@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "actors/catalog/requests.hpp"
 #include "actors/proxy_config/upstream_builder.hpp"
 #include "actors/topology/declared_links.hpp"
 #include "messages/config_entry/kinds/service_defaults.pb.h"
