@@ -249,6 +249,11 @@ class translator : public std::enable_shared_from_this<translator> {
       return response.set_content(*std::move(outcome));
     const auto& why = outcome.error();
     is_in_doubt_ = is_in_doubt_ || why.code == m::errc::no_leader;
+    // A token's denial does not carry this text to its caller.
+    if (static log_limit limit; why.code == m::errc::forbidden &&
+                                why.reason == m::error_reason::servers_not_upgraded &&
+                                limit.may_tell())
+      log::warn("rpc: denying access: {}", why.detail);
     const bool lacks_method =
         why.code == m::errc::unknown_request && why.reason == m::error_reason::none;
     link::encode_failure(lacks_method ? unsupported("this request (" + why.detail + ")") : why,

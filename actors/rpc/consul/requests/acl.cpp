@@ -2,6 +2,7 @@
 #include <algorithm>
 
 #include "actors/rpc/consul/exchange.hpp"
+#include "actors/rpc/consul/requests/mesh.hpp"
 #include "messages/acl/built_in.hpp"
 #include "messages/proposal.pb.h"
 #include "storage/acl/read_acl.hpp"
@@ -31,6 +32,13 @@ void read_token(exchange& with, const m::AclTokenGet& request, m::AclTokens& out
     with.decode(token_with_sources(found), out);
 }
 
+// Later versions send a templated policy's ID beside its name.
+void drop_template_ids(value& from) {
+  from.take("TemplateID");
+  for (auto& item : from.items)
+    drop_template_ids(item);
+}
+
 // It reports no ACL settings, so the agent's own apply, as for a Consul client.
 void resolve_token(exchange& with, const m::AclRightsQuery& /*request*/, m::AclRights& out) {
   // A changed policy or role does not raise the token's index.
@@ -47,12 +55,13 @@ void resolve_token(exchange& with, const m::AclRightsQuery& /*request*/, m::AclR
       (!token["Local"].is_zero() && found["SourceDatacenter"].bytes != with.datacenter()))
     return;
   if (found["ResolvedByAgent"].is_zero())
-    return with.fail({m::errc::failed, "the Consul server did not return the token's policies"});
+    return fail_closed(with, "the Consul server did not return the token's policies");
   if (token["Type"].bytes == "client" || !token["Policies"].is_zero())
     token.take("Type");  // of a legacy token, where it adds nothing
   set(found, "Token", std::move(token));
+  drop_template_ids(found);
   m::AclTokens sources;
-  with.decode_strictly(token_with_sources(found), sources);
+  decode_rules(with, token_with_sources(found), sources);
   if (with.is_ok())
     storage::add_acl_rights(std::move(sources), with.datacenter(), out);
 }
