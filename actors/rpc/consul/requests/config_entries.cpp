@@ -11,6 +11,7 @@
 #include "messages/config_entry/kinds.hpp"
 #include "messages/config_entry/service_config.pb.h"
 #include "messages/config_entry/service_config_query.pb.h"
+#include "messages/msgpack/fill_row.hpp"
 #include "messages/proposal.pb.h"
 #include "messages/text/ascii.hpp"
 
@@ -40,8 +41,16 @@ m::ConfigEntry decode_entry(exchange& with, const std::string& kind, value field
       fields = *std::move(inner);
     fields.take("Protocol");  // later versions copy it from Config
   }
-  if (const auto* field = require_entry_kind(with, kind))
-    decode_rules(with, fields, *m::ConfigEntry::GetReflection()->MutableMessage(&entry, field));
+  const auto* field = require_entry_kind(with, kind);
+  if (field == nullptr)
+    return entry;
+  auto& definition = *m::ConfigEntry::GetReflection()->MutableMessage(&entry, field);
+  // These have fields for namespaces, which every edition of Consul stores.
+  const bool keeps_namespaces = entry.has_service_router() || entry.has_service_splitter() ||
+                                entry.has_service_resolver() || entry.has_exported_services();
+  const auto filled = m::msgpack::fill_row(fields, definition);
+  if (!filled || !filled->unknown_fields.empty() || (filled->is_enterprise && !keeps_namespaces))
+    decode_rules(with, fields, definition);  // which says why
   m::config_entries::with_definition(entry, [&](auto& each) { each.set_kind(kind); });
   return entry;
 }
