@@ -3,42 +3,17 @@
 import contextlib
 import http.client
 import json
-import shutil
-import socket
-import subprocess
 
 import pytest
 
 from support.access import DENY, token_for
 from support.agent import wait_for
 from support.envoy_mesh import Web, xds_agent
-from support.mesh_traffic import HOST, api, dial, entry, greeting, intentions
+from support.mesh_traffic import HOST, api, dial, entry, intentions
 from support.ports import free_port
-from support.transparent import builtin, leads_to, serve_tls, unmeshed, virtual_ip
+from support.transparent import SOURCE, builtin, greeted, leads_to, redirected_port, serve_tls, unmeshed, virtual_ip
 
-SOURCE = "127.77.0.2"
-
-
-@pytest.fixture
-def outbound_port():
-    if [name for _, name in socket.if_nameindex()] != ["lo"] or not shutil.which("nft"):
-        pytest.skip("needs nft and a network namespace of its own")
-    port = free_port()
-    table = (
-        f"table ip mesh {{ chain out {{ type nat hook output priority -100; ip saddr {SOURCE} meta l4proto tcp redirect to :{port}; }}; }}"
-    )
-    if subprocess.run(["nft", table], check=False).returncode != 0:
-        pytest.skip("needs root and a kernel with nftables NAT")
-    subprocess.run(["ip", "route", "replace", "240.0.0.0/4", "dev", "lo"], check=True)
-    yield port
-    subprocess.run(["ip", "route", "delete", "240.0.0.0/4"], check=True)
-    subprocess.run(["nft", "delete table ip mesh"], check=True)
-
-
-def greeted(address, port, tls=None):
-    with contextlib.suppress(OSError), socket.create_connection((address, port), 20, (SOURCE, 0)) as connection:
-        return greeting(tls(connection) if tls else connection)
-    return None
+outbound_port = pytest.fixture(redirected_port, name="outbound_port")
 
 
 def plaintext(port):

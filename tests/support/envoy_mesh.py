@@ -116,12 +116,12 @@ class EnvoyMesh(Mesh):
         )
         return self.envoy(agent, name, "-gateway", kind, "-proxy-id", name, token=token)
 
-    def envoy(self, agent, name, *flags, token=ROOT):
+    def envoy(self, agent, name, *flags, token=ROOT, binary=BINARY):
         self.admin_ports[name] = free_port()
         environment = {**os.environ, "CONSUL_HTTP_ADDR": f"{HOST}:{agent.port}", "CONSUL_HTTP_TOKEN": token}
         if token != ROOT:  # without agent:read the command cannot ask for the port
             environment["CONSUL_GRPC_ADDR"] = f"{HOST}:{api(agent, 'GET', 'agent/self')['xDS']['Ports']['Plaintext']}"
-        command = [BINARY, "connect", "envoy", "-bootstrap", "-admin-bind", f"{HOST}:{self.admin_ports[name]}", *flags]
+        command = [binary, "connect", "envoy", "-bootstrap", "-admin-bind", f"{HOST}:{self.admin_ports[name]}", *flags]
         made = subprocess.run(command, env=environment, capture_output=True, text=True, timeout=60, check=False)
         assert made.returncode == 0, made.stderr
         return self.run_envoy(name, made.stdout)

@@ -3,18 +3,22 @@
 import contextlib
 import os
 import shutil
+import socket
 import ssl
+import subprocess
 
 import pytest
 
 from faults.namespaces import network
 from support.agent import wait_for
 from support.certificates import certificate
-from support.mesh_traffic import HOST, Application, Mesh, api
+from support.mesh_traffic import HOST, Application, Mesh, api, greeting
+from support.ports import free_port
 
 PROGRAMS = {"iptables": ["iptables-save", "iptables-restore", "ip6tables-save", "ip6tables-restore"], "nft": ["nft"]}
 POD, PEER, POD6, PEER6 = "10.9.0.2", "10.9.0.1", "fd09::2", "fd09::1"
 PROXY_UID = 4321
+SOURCE = "127.77.0.2"
 
 
 def path_with(folder, programs):
@@ -40,6 +44,28 @@ def linked_networks():
     yield pod, peer
     pod.close()
     peer.close()
+
+
+def redirected_port():
+    """For a fixture: the port that all connections from SOURCE are redirected to."""
+    if [name for _, name in socket.if_nameindex()] != ["lo"] or not shutil.which("nft"):
+        pytest.skip("needs nft and a network namespace of its own")
+    port = free_port()
+    table = (
+        f"table ip mesh {{ chain out {{ type nat hook output priority -100; ip saddr {SOURCE} meta l4proto tcp redirect to :{port}; }}; }}"
+    )
+    if subprocess.run(["nft", table], check=False).returncode != 0:
+        pytest.skip("needs root and a kernel with nftables NAT")
+    subprocess.run(["ip", "route", "replace", "240.0.0.0/4", "dev", "lo"], check=True)
+    yield port
+    subprocess.run(["ip", "route", "delete", "240.0.0.0/4"], check=True)
+    subprocess.run(["nft", "delete table ip mesh"], check=True)
+
+
+def greeted(address, port, tls=None):
+    with contextlib.suppress(OSError), socket.create_connection((address, port), 20, (SOURCE, 0)) as connection:
+        return greeting(tls(connection) if tls else connection)
+    return None
 
 
 def leads_to(application, probe, *arguments):
