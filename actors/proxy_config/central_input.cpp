@@ -31,10 +31,9 @@ m::result<m::NodeService> with_central_config(const m::LocalProxy& proxy,
 
 m::result<m::NodeService> with_central_guards(m::NodeService record, watch_source& watches) {
   missing_input missing;
-  const auto input = watches.get<m::ServiceConfigEntries>(m::central_config_query(record));
-  if (is_unenforceable(input.failure()))
-    return *input.failure();
-  const auto* entries = missing.unless_absent(input, "its central configuration");
+  const auto* entries =
+      missing.unless_absent(watches.get<m::ServiceConfigEntries>(m::central_config_query(record)),
+                            "its central configuration");
   if (const auto& why = missing.why())
     return *why;
   if (entries == nullptr)  // the servers predate them, or deny the proxy its certificate too

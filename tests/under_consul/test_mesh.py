@@ -53,7 +53,7 @@ def is_echoed(port):
 
 
 def test_sidecars_on_mixed_hosts(clusters, envoys):
-    cluster = clusters(servers=3, auto_encrypt=False)
+    cluster = clusters(servers=3)
     ours, theirs = cluster.client("c1").run(BINARY), cluster.client("c2").run(CONSUL)
     own = [service(envoys, cluster, ours, kind, kind, to=["old"]) for kind in ("envoy", "builtin", "hosted")]
     old = service(envoys, cluster, theirs, "old", to=[each.id for each in own])
@@ -86,7 +86,7 @@ def test_sidecars_on_mixed_hosts(clusters, envoys):
 
 def test_the_default_policy_denies_and_a_revoked_token_ends(clusters, envoys):
     ttl, slack = 2, 15
-    cluster = clusters(auto_encrypt=False)
+    cluster = clusters()
     ours = cluster.client(config={"acl": {"token_ttl": f"{ttl}s"}}).run(BINARY)
     db = service(envoys, cluster, ours, "db", "builtin")
     web = service(envoys, cluster, ours, "web", to=["db"])
@@ -108,7 +108,7 @@ def test_the_default_policy_denies_and_a_revoked_token_ends(clusters, envoys):
 
 
 def test_ingress_gateway_and_request_rules(clusters, envoys):
-    cluster = clusters(auto_encrypt=False)
+    cluster = clusters()
     ours, port, secure = cluster.client().run(BINARY), free_port(), free_port()
     web = envoys.web(ours, "web", token=identity(cluster, "web"))
     db = service(envoys, cluster, cluster.client("c2").run(CONSUL), "db")
@@ -128,7 +128,7 @@ def test_ingress_gateway_and_request_rules(clusters, envoys):
 
 
 def test_transparent_proxy_and_terminating_gateway(clusters, envoys, outbound_port):
-    cluster = clusters(auto_encrypt=False)
+    cluster = clusters()
     ours, theirs = cluster.client().run(BINARY), cluster.client("c2").run(CONSUL)
     legacy, queue = unmeshed(envoys, "legacy"), unmeshed(envoys, "queue")
     ours.api("PUT", "catalog/register", {"Node": "outside", "Address": HOST, "Service": {"Service": "legacy", "Port": legacy.port}})
@@ -152,7 +152,7 @@ def test_transparent_proxy_and_terminating_gateway(clusters, envoys, outbound_po
 
 
 def test_mesh_gateways(clusters, envoys):
-    east = clusters(auto_encrypt=False)
+    east = clusters()
     west = clusters(primary=east)
     near, far = east.client().run(BINARY), west.client().run(BINARY)
     entry(far, "proxy-defaults", "global", MeshGateway={"Mode": "local"})
@@ -174,7 +174,7 @@ def test_mesh_gateways(clusters, envoys):
 
 
 def test_proxies_that_need_peering_say_so(clusters, envoys):
-    cluster = clusters(auto_encrypt=False, config={"ports": {"grpc_tls": free_port()}})
+    cluster = clusters(config={"ports": {"grpc_tls": free_port()}})
     ours = cluster.client().run(BINARY)
     cluster.api("POST", "peering/token", {"PeerName": "west"})
     entry(ours, "exported-services", "default", Services=[{"Name": "db", "Consumers": [{"Peer": "west"}]}])
@@ -202,7 +202,7 @@ def newer_consul(tmp_path):
 
 @pytest.mark.parametrize("proxy_kind", ["envoy", "hosted"])
 def test_an_unknown_field_closes_a_running_proxy(clusters, envoys, newer_consul, proxy_kind):
-    cluster = clusters(binary=newer_consul, auto_encrypt=False)
+    cluster = clusters(binary=newer_consul)
     ours, server = cluster.client().run(BINARY), cluster.servers[0]
     entry(ours, "proxy-defaults", "global", Config={"protocol": "http"})
     intentions(ours, "*", {"web": "allow"})
@@ -221,5 +221,11 @@ def test_an_unknown_field_closes_a_running_proxy(clusters, envoys, newer_consul,
         read = ask(ours, "GET", f"/v1/{path}", ROOT)
         assert read.status == 403 and field in read.text
         eventually(lambda field=field: field in ours.log_text(), "a warning")
+        ours.api("DELETE", path)
+        leads_to(db, lambda: dial(db.public, caller)[0])
+        ours.kill()  # the next agent has no earlier configuration to close
+        server.api("PUT", "config", written)
+        ours.run(BINARY)
+        leads_to(None, lambda: dial(db.public, caller)[0])
         ours.api("DELETE", path)
         leads_to(db, lambda: dial(db.public, caller)[0])
