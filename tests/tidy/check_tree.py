@@ -78,7 +78,8 @@ def include_faults(name, text):
 # Pure functions of one feature that another uses; actors/README.md gives the reasons.
 AGREED = {("agent", "health_prober"), ("ca", "acl"), ("cluster", "acl"), ("cluster", "ca"), ("prepared_query", "catalog"),
           ("topology", "proxy_config"), ("txn", "catalog"), ("rpc", "acl"), ("cli", "agent"), ("cli", "health_prober"), ("cli", "mesh_proxy"),
-          ("agent", "mesh_proxy"), ("peering", "config_entry"), ("proxy_config", "problems"), ("xds", "problems")}
+          ("agent", "mesh_proxy"), ("peering", "config_entry"), ("proxy_config", "problems"), ("xds", "problems"),
+          ("rpc", "config_entry"), ("rpc", "proxy_config")}
 
 
 def faults():

@@ -66,7 +66,7 @@ FULL_ENTRIES = [
 
 @pytest.fixture(scope="module")
 def cluster(module_clusters):
-    return module_clusters(auto_encrypt=False)
+    return module_clusters()
 
 
 @pytest.fixture(scope="module")

@@ -138,3 +138,9 @@ def test_a_host_that_went_back_is_ready_again(dc):
     host.run(CONSUL).wait_for_leader()
     report = check(host, dc.reader)
     assert report["Ready"], report["Findings"]
+
+
+def test_a_gateway_that_carries_the_federation_blocks_its_host(dc):
+    host = started(dc, "gateway")
+    host.api("PUT", "agent/service/register", {"Name": "gw", "Kind": "mesh-gateway", "Port": 1, "Meta": {"consul-wan-federation": "1"}})
+    assert topics(check(host, dc.root))["federation"] == {"service gw"}

@@ -77,7 +77,11 @@ def test_it_rejoins_from_the_snapshot_with_a_rotated_key(clusters):
 
 
 def test_what_consul_lacks_neither_stops_it_nor_passes_for_healthy(clusters):
-    host, port = clusters().client().run(BINARY), free_port()
+    host, port = clusters(acl=False, auto_encrypt=False).client(), free_port()
+    servers = host.config.pop("retry_join")  # under Consul's servers, these registrations are refused
+    host.run(BINARY, wait=False)
+    eventually(lambda: host.get("/v1/agent/self").status == 200, "the API")
+    host.config["retry_join"] = servers
     probe = {"Interval": "1h", "Status": "passing"}
     checks = [
         probe | {"CheckID": "body", "HTTP": f"http://127.0.0.1:{port}/", "ExpectedBodyPattern": "ok"},

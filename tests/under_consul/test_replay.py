@@ -223,3 +223,11 @@ def test_a_client_of_troupe_servers_sends_no_request_to_a_stray_consul_server(cl
                 assert client.api("PUT", "kv/a") and client.api("GET", "kv/a?stale")
             client.run(BINARY)
         assert {each.method for each in stray.calls} <= {"Status.RaftStats"}  # the link's probe, which has no token
+
+
+def test_a_registration_that_the_servers_cannot_store_is_refused(client):
+    located = {"Locality": {"Region": "west"}}
+    for fields in (located, {"Connect": {"SidecarService": located}}):
+        response = ask(client, "PUT", "/v1/agent/service/register", ROOT, {"Name": "web", "Port": 80} | fields)
+        assert (response.status, response.text) == (501, "cannot use the field Locality: the servers run Consul")
+    assert client.api("GET", "agent/services") == {}

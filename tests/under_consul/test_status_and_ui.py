@@ -23,7 +23,7 @@ def started(dc, name, binary=BINARY, **config):
 
 @pytest.fixture(scope="module")
 def dc(module_clusters):
-    cluster = module_clusters(auto_encrypt=False)
+    cluster = module_clusters()
     sidecar = {"Kind": "connect-proxy", "Proxy": {"DestinationServiceName": "web", "DestinationServiceID": "web"}}
     for name, status, more in [
         ("web", "passing", {"Tags": ["b", "a"]}),

@@ -125,6 +125,12 @@ void set_token(exchange& with, const m::AclTokenSet& command, m::AclToken& out) 
               out);
 }
 
+void bootstrap_acls(exchange& with, const m::AclBootstrap& command, m::CommandResult& out) {
+  if (!command.token().secret_id().empty()) with.fail(unsupported("the field BootstrapSecret"));
+  with.decode(with.write("ACL.BootstrapTokens", object()), *out.mutable_acl()->mutable_token());
+  if (const auto why = with.recover(m::errc::forbidden)) out.set_error("Permission denied: " + why->detail);
+}
+
 void write_acl(exchange& with, const m::AclWrite& command, m::CommandResult& out) {
   auto& written = *out.mutable_acl();
   out.set_done(true);
@@ -134,9 +140,7 @@ void write_acl(exchange& with, const m::AclWrite& command, m::CommandResult& out
   const auto call = [&](std::string_view method) { with.write(method, with.arguments()); };
   switch (command.kind_case()) {
     case m::AclWrite::kBootstrap:
-      if (!command.bootstrap().token().secret_id().empty())
-        with.fail(unsupported("the field BootstrapSecret"));
-      return with.decode(with.write("ACL.BootstrapTokens", object()), *written.mutable_token());
+      return bootstrap_acls(with, command.bootstrap(), out);
     case m::AclWrite::kTokenSet:
       return set_token(with, command.token_set(), *written.mutable_token());
     case m::AclWrite::kPolicySet:

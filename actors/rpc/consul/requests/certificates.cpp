@@ -1,5 +1,7 @@
 #include "actors/rpc/consul/requests/certificates.hpp"
 
+#include <algorithm>
+
 #include <google/protobuf/struct.pb.h>
 
 #include "actors/rpc/consul/exchange.hpp"
@@ -8,6 +10,7 @@
 #include "messages/json/json_codec.hpp"
 #include "messages/msgpack/fill_row.hpp"
 #include "messages/text/base64.hpp"
+#include "messages/text/ascii.hpp"
 
 namespace troupe::actors::consul {
 
@@ -76,8 +79,11 @@ void configure_ca(exchange& with, const m::CaConfigure& request, m::CaConfigured
   if (google::protobuf::Struct written; m::from_json(wanted.written_config(), written)) {
     const auto spelled = with.encode(written);
     for (std::size_t i = 0; i < spelled.keys.size(); ++i) {
-      if (!spelled.items[i].is_zero())
-        set(config, spelled.keys[i], spelled.items[i]);
+      const auto name = m::folded(spelled.keys[i]);
+const auto typed = std::ranges::find_if(config.keys, [&](const auto& key) { return m::folded(key) == name; });
+if (typed != config.keys.end()) set(config, std::string(*typed), value());
+config.keys.push_back(spelled.keys[i]);
+config.items.push_back(spelled.items[i]);
     }
   }
   set(configuration, "Config", std::move(config));
