@@ -20,6 +20,7 @@
 #include "storage/archive/tar_reader.hpp"
 #include "storage/assembly/tables.hpp"
 #include "storage/consul_snapshot/record_types.hpp"
+#include "storage/consul_snapshot/verify.hpp"
 #include "storage/meta.hpp"
 #include "storage/state_migration.hpp"
 
@@ -213,6 +214,22 @@ bool is_snapshot(const std::filesystem::path& file) {
   const auto opened = tar_reader::open(file);
   const auto facts = opened ? read_facts(**opened) : opened.error();
   return facts && facts->format().empty();
+}
+
+result<ArchiveFacts> verify_any_archive(const std::filesystem::path& file) {
+  const auto opened = tar_reader::open(file);
+  auto facts = opened ? read_facts(**opened) : opened.error();
+  if (!facts || !facts->format().empty())
+    return verify_archive(file);
+  auto& archive = **opened;
+  auto done = archive.begin(archive_words::state_name);
+  for (std::string piece(std::size_t{64} << 10, '\0'); done && archive.left() > 0;)
+    done = archive.read(piece.data(), std::min<std::uint64_t>(piece.size(), archive.left()));
+  if (done)
+    done = archive.end(archive_words::state_name);
+  if (done)
+    done = archive.verify();
+  return done ? facts : done.error();
 }
 
 result<conversion_report> convert(const std::filesystem::path& file, int descriptor,

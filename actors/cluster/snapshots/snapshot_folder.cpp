@@ -11,6 +11,7 @@
 
 #include "actors/cluster/snapshots/kept_files.hpp"
 #include "storage/archive/archive.hpp"
+#include "storage/consul_snapshot/verify.hpp"
 #include "storage/data_dir/data_directory.hpp"
 #include "storage/data_dir/owned_descriptor.hpp"
 
@@ -35,7 +36,7 @@ result<messages::ArchiveFacts> fill(const fs::path& file, const fill_file& write
     return written.error();
   if (::fsync(out.value()) != 0)
     return file_failure(errno, "syncing", file);
-  return storage::verify_archive(file);
+  return storage::consul::verify_any_archive(file);
 }
 
 // Under the systemd unit the bare errno would point at the disk.

@@ -148,6 +148,7 @@ int restore_snapshot(command_context& ctx) {
   if (::access(file->c_str(), R_OK) != 0)
     return failed_request(ctx, "Error opening snapshot file",
                           {errc::io, "open " + *file + ": " + std::strerror(errno)});
+  target.is_restored = true;
   const auto source = open_snapshot_source(*file, ctx, target);
   if (!source)
     return failed_request(ctx, "Error restoring snapshot", source.error());

@@ -10,6 +10,7 @@
 #include "actors/runtime/outside.hpp"
 #include "gateway/cli/json_text.hpp"
 #include "gateway/cli/own_agent.hpp"
+#include "messages/error_reason.hpp"
 #include "storage/data_dir/data_directory.hpp"
 
 namespace troupe::agent {
@@ -22,6 +23,13 @@ messages::result<std::filesystem::path> temporary_directory() {
   if (error)
     return messages::failure{messages::errc::io, "TMPDIR: " + error.message()};
   return path;
+}
+
+// Any of troupe's servers responds to this at once, also without a leader.
+bool has_consul_servers(const gateway::cli::api_client& client) {
+  const auto response =
+      client.quiet().expect<boost::json::object>("GET", "/v1/operator/usage", {{"stale", ""}});
+  return !response && response.error().reason == messages::error_reason::servers_not_upgraded;
 }
 
 // A pipe can be read only once, and the format is known only after a first read.
@@ -74,8 +82,15 @@ messages::result<snapshot_source> open_snapshot_source(const std::string& file,
                                                        const gateway::cli::terminal& with,
                                                        const snapshot_target& target) {
   auto given = copy_if_stream(file);
+
   if (!given || !storage::consul::is_snapshot(given->path))
     return given;
+  if (target.is_restored && target.client != nullptr && has_consul_servers(*target.client)) {
+    if (target.renamed_from.empty())
+      return given;
+    return messages::failure{messages::errc::bad_request,
+                             "cannot use -from-datacenter: the servers run Consul"};
+  }
   const auto datacenter = target.client != nullptr ? target_datacenter(*target.client)
                                                    : messages::result<std::string>(std::string());
   if (!datacenter)

@@ -13,7 +13,7 @@
 namespace troupe::agent {
 
 struct snapshot_source {
-  std::filesystem::path path;  // in troupe's format
+  std::filesystem::path path;  // in troupe's format, unless Consul's servers restore it
   std::optional<actors::nameless_file> temporary;
   std::optional<storage::consul::conversion_report> consul;
 };
@@ -22,6 +22,7 @@ struct snapshot_source {
 struct snapshot_target {
   const gateway::cli::api_client* client = nullptr;  // null: anywhere
   std::string renamed_from = {};                     // -from-datacenter
+  bool is_restored = false;
 };
 
 // `file` may be a pipe. Prints the progress of a conversion, and its warnings.
