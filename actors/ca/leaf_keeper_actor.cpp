@@ -257,13 +257,16 @@ class leaf_keeper_state {
               is_locked_out ? "; if it missed CA rotations, enroll this node again: see the "
                               "runbook \"Expired certificates\""
                             : "");
-    if (is_own) {
-      m::OwnCredentials none;
-      none.set_renewal_failed(true);
-      needs_.keep(std::move(none));
-    }
+    if (is_own)
+      report_failed_renewal();
     core_.on_refused(wanted, why, now());
     go_on();
+  }
+
+  void report_failed_renewal() const {
+    m::OwnCredentials none;
+    none.set_renewal_failed(true);
+    needs_.keep(std::move(none));
   }
 
   void ask_for_roots() {
@@ -279,6 +282,9 @@ class leaf_keeper_state {
               go_on();
             },
             [this](const caf::error& why) {
+              if (needs_.own && !needs_.own->server() &&
+                  from_caf(why).reason == m::error_reason::handshake_failed)
+                report_failed_renewal();  // the next renewal may be days away
               roots_.on_failure(from_caf(why), now());
               go_on();
             });

@@ -167,6 +167,9 @@ constexpr std::pair<std::string_view, std::string_view> remedies[] = {
     {"consul_quorum",
      "Start or reconnect a majority of the servers that `troupe operator raft list-peers -stale` "
      "lists."},
+    {"consul_refused",
+     "Start the troupe servers. To use Consul's, stop this agent and delete seen-state in its data "
+     "directory. See trial.md."},
     {"dns_token",
      "Run `troupe secure dns` once for all enrolled agents, or correct acl.tokens.dns on this one. "
      "See secure.md#dns."},

@@ -94,27 +94,30 @@ class proxy_config_core::recording_source final : public watch_source {
   recording_source(watch_table& table, const std::string& token, subscriber_id subscriber)
       : table_(table), token_(token), subscriber_(subscriber) {}
   std::set<watch_id> take_used() { return std::move(used_); }
-// Set if config entries were unreadable. They were returned as empty.
-const std::optional<m::failure>& unenforceable() const { return unenforceable_; }
+  // Set if config entries were unreadable. They were returned as empty.
+  const std::optional<m::failure>& unenforceable() const { return unenforceable_; }
 
  private:
   watched<google::protobuf::Message> look_up(watch_request request) override {
     const google::protobuf::Message* empty = nullptr;
-if (std::holds_alternative<m::ConfigEntriesQuery>(request)) empty = &m::ConfigEntries::default_instance();
-else if (std::holds_alternative<m::ServiceConfigQuery>(request)) empty = &m::ServiceConfigEntries::default_instance();
-const auto id = table_.subscribe(std::move(request), token_, subscriber_);
-used_.insert(id);
-const auto state = table_.state_of(id);
-if (empty == nullptr || !is_unenforceable(state.failure())) return state;
-unenforceable_ = *state.failure();
-return {empty, nullptr};
+    if (std::holds_alternative<m::ConfigEntriesQuery>(request))
+      empty = &m::ConfigEntries::default_instance();
+    else if (std::holds_alternative<m::ServiceConfigQuery>(request))
+      empty = &m::ServiceConfigEntries::default_instance();
+    const auto id = table_.subscribe(std::move(request), token_, subscriber_);
+    used_.insert(id);
+    const auto state = table_.state_of(id);
+    if (empty == nullptr || !is_unenforceable(state.failure()))
+      return state;
+    unenforceable_ = *state.failure();
+    return {empty, nullptr};
   }
 
   watch_table& table_;
   const std::string& token_;
   subscriber_id subscriber_;
   std::set<watch_id> used_;
-std::optional<m::failure> unenforceable_;
+  std::optional<m::failure> unenforceable_;
 };
 
 proxy_config_core::proxy_config_core(agent_facts agent, std::uint64_t epoch)
@@ -315,7 +318,8 @@ void proxy_config_core::rebuild(subscriber_id id, time_point now) {
   recording_source source(watches_, entry.token, id);
   ++builds_;
   auto built = build(entry, source);
-  if (const auto& why = source.unenforceable(); built && why) built = closed_config(*std::move(built), *why);
+  if (const auto& why = source.unenforceable(); built && why)
+    built = closed_config(*std::move(built), *why);
   keep_watches(id, source.take_used());
   entry.has_unknown_input = std::ranges::any_of(
       entry.watches, [this](watch_id watch) { return watches_.state_of(watch).is_unknown(); });

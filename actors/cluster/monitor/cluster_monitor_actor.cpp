@@ -11,6 +11,7 @@
 
 #include "actors/cluster/monitor/discard.hpp"
 #include "actors/cluster/monitor/server_survey.hpp"
+#include "actors/rpc/consul/exchange.hpp"
 #include "actors/runtime/errors.hpp"
 #include "actors/runtime/own_request.hpp"
 #include "actors/runtime/seen_state.hpp"
@@ -133,7 +134,13 @@ class cluster_monitor_state {
     if (std::exchange(watches_[datacenter].logged_epoch, core.epoch()) != core.epoch())
       log::info("agent: following cluster {} of {}, and refetching cached results", followed,
                 datacenter);
-    if (const auto other = core.refused(now()))
+    if (const auto other = core.refused(now());
+        other && other->cluster == consul::consul_cluster_id)
+      raise_condition(
+          {"cluster_refused", datacenter, "This agent refuses the Consul servers of " + datacenter,
+           "They may lack writes of the troupe cluster " + followed, true, "consul_refused"},
+          3 * monitor_tick);
+    else if (other)
       raise_condition(
           {"cluster_refused", datacenter,
            fmt::format("Agents refuse cluster {} of {}", m::history_text(*other), datacenter),

@@ -1,6 +1,7 @@
 #include "actors/rpc/consul/channel.hpp"
 
 #include <algorithm>
+#include <atomic>
 #include <map>
 #include <utility>
 #include <vector>
@@ -12,6 +13,7 @@
 #include "actors/rpc/consul/server_standing.hpp"
 #include "actors/rpc/consul/transfers.hpp"
 #include "actors/rpc/request_type.hpp"
+#include "actors/rpc/transport/consul_peers.hpp"
 #include "actors/rpc/transport/failures.hpp"
 #include "actors/rpc/transport/link_failure.hpp"
 #include "actors/runtime/isolation.hpp"
@@ -20,6 +22,7 @@
 #include "actors/runtime/seen_state.hpp"
 #include "actors/telemetry/log.hpp"
 #include "actors/telemetry/log_limit.hpp"
+#include "storage/consul_snapshot/verify.hpp"
 
 namespace troupe::actors::consul {
 
@@ -32,6 +35,8 @@ constexpr auto busy_ping_interval = 1s;
 constexpr auto quiet_ping_interval = 5s;
 // A larger response is translated on a worker thread, since gossip shares this one.
 constexpr std::size_t inline_response_bytes = std::size_t{1} << 20;
+
+std::atomic<bool> is_certificate_rejected = false;
 
 bool follows_consul(const std::string& datacenter) {
   return process_seen_state().with_core(datacenter, [](const auto& core) {
@@ -66,7 +71,8 @@ class translator : public std::enable_shared_from_this<translator> {
   void start(std::unique_ptr<net::byte_stream> stream) {
     connection_ = std::make_shared<connection>(home_.context(), std::move(stream));
     connection_->start({.on_received = [this](bool has_pong) { on_received(has_pong); },
-                        .on_end = [this](const m::failure& why) { on_end(why); }});
+                        .on_end = [this](const m::failure& why) { on_end(why); },
+                        .on_interrupted = [this] { standing_.on_restore(standing_.epoch()); }});
   }
 
   void close() {
@@ -76,6 +82,13 @@ class translator : public std::enable_shared_from_this<translator> {
   }
 
   void on_frame(const m::LinkFrame& frame) {
+    if (frame.has_seen() && frame.seen().epoch() != standing_.epoch()) {
+      // The router sends them again, without their index. Callers may bring old ones for a while.
+      fail_watches(
+          {m::errc::overloaded, "the servers' state was replaced", m::error_reason::overloaded},
+          false);
+      reads_first_until_ = steady_now() + 15s;
+    }
     if (frame.has_seen())
       standing_.on_seen(frame.seen(), frame.seen().cluster_id() == 0 && has_troupe_server_());
     // Its response does as a pong.
@@ -102,6 +115,7 @@ class translator : public std::enable_shared_from_this<translator> {
     if (is_refreshing_ || (standing_.is_known() && steady_now() < refreshed_ + interval))
       return false;
     is_refreshing_ = true;
+    standing_.on_probe();
     is_in_doubt_ = false;
     refreshed_ = steady_now();
     connection_->call({{}, "Status.RaftStats", object()}, {},
@@ -116,11 +130,15 @@ class translator : public std::enable_shared_from_this<translator> {
     outgoing().set_pong(true);
     for (const auto& request : std::exchange(held_, {}))
       accept(request);
-    if (!standing_.is_outdated())
-      return;
+    if (standing_.is_outdated())
+      fail_watches(outdated_failure(), true);
+  }
+
+  void fail_watches(const m::failure& why, bool only_with_choice) {
     for (const auto& [ticket, request] : std::map(requests_)) {
-      if (request->calls.context().needs_current() && request->calls.options().min_index() > 0)
-        respond(ticket, outdated_failure());
+      if (request->calls.options().min_index() > 0 &&
+          (!only_with_choice || request->calls.context().needs_current()))
+        respond(ticket, why);
     }
   }
 
@@ -152,6 +170,8 @@ class translator : public std::enable_shared_from_this<translator> {
     const auto request = std::make_shared<open_request>(
         home_.context(), exchange(agent_, std::move(message), *type->is.response));
     request->ticket = sent.ticket();
+    if (request->arrived < reads_first_until_)
+      request->calls.read_first();
     requests_[request->ticket] = request;
     if (const auto query = request->calls.context().ticket(); query != 0)
       queries_[query] = request->ticket;
@@ -302,6 +322,7 @@ class translator : public std::enable_shared_from_this<translator> {
   std::shared_ptr<connection> connection_;
   server_standing standing_;
   link::time_point refreshed_;
+  link::time_point reads_first_until_;
   std::vector<m::LinkRequest> held_;                   // until the standing is known
   std::map<std::uint64_t, request_pointer> requests_;  // by the link's ticket
   std::map<std::uint64_t, std::uint64_t> queries_;     // those tickets, by CancelQuery's
@@ -338,7 +359,12 @@ class consul_protocol final : public link::foreign_protocol {
 
   void dial(io_thread& home, const link::dial_plan& plan,
             std::function<void(m::result<link::connected>)> done) const override {
-    consul::dial(home.context(), plan, connection_type::yamux, uses_tls_, std::move(done));
+    consul::dial(home.context(), plan, connection_type::yamux, uses_tls_,
+                 [done = std::move(done)](m::result<link::connected> made) {
+                   if (made || link::is_handshake_rejection(made.error()))
+                     is_certificate_rejected = !made;
+                   done(std::move(made));
+                 });
   }
 
   std::unique_ptr<link::link_channel> open(
@@ -362,6 +388,10 @@ std::shared_ptr<const link::foreign_protocol> make_protocol(local_agent agent, b
   return std::make_shared<consul_protocol>(std::move(agent), uses_tls);
 }
 
+bool take_certificate_rejection() {
+  return is_certificate_rejected.exchange(false);
+}
+
 m::result<void> check_storable(const std::string& datacenter, const Message& row) {
   if (!follows_consul(datacenter))
     return {};
@@ -377,6 +407,10 @@ std::optional<m::result<void>> upload_snapshot(link::peer_link_needs link,
   for (const auto all = servers.all(); const auto& [id, known] : *all) {
     if (!follows_consul(link.own.datacenter()) || !known.server.runs_consul())
       continue;
+    // Its checksums would pass, and a server that cannot apply a snapshot panics.
+    if (const auto facts = storage::consul::verify_any_archive(request.path());
+        !facts || !facts->format().empty())
+      return facts ? unsupported("a troupe snapshot") : facts.error();
     link.server = known.server;
     outcome = restore_snapshot({link.plan(), link.options.stream_to != nullptr}, request);
     if (*outcome || outcome->error().code != m::errc::not_sent)

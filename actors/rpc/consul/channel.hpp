@@ -14,6 +14,9 @@ namespace troupe::actors::consul {
 // `uses_tls` describes the streams of the links.
 std::shared_ptr<const link::foreign_protocol> make_protocol(local_agent agent, bool uses_tls);
 
+// Whether the last handshake with a Consul server has failed, since the previous call.
+bool take_certificate_rejection();
+
 // Fails if the agent follows Consul's servers, and they lack a field of the row.
 m::result<void> check_storable(const std::string& datacenter, const Message& row);
 

@@ -7,6 +7,8 @@
 #include <boost/asio/write.hpp>
 
 #include "actors/runtime/isolation.hpp"
+#include "actors/runtime/outside.hpp"
+#include "messages/msgpack_token.hpp"
 
 namespace troupe::actors::consul {
 
@@ -62,8 +64,14 @@ std::uint64_t connection::call(exchange::call request, std::chrono::nanoseconds 
   open.shared_as = std::move(name);
   if (blocks) {
     open.is_shortened = abandoned_ >= abandoned_calls_max && wait > shortened_wait;
+    if (open.is_shortened)
+      wait = shortened_wait;
+    // Not every method blocks. An agent always watches its own checks.
+    if (request.method.starts_with("Health."))
+      open.watched_index = request.min_index;
+    open.due = steady_now() + wait - wait / 100;  // clocks drift
     set(request.arguments, "MinQueryIndex", request.min_index);
-    set(request.arguments, "MaxQueryTime", (open.is_shortened ? shortened_wait : wait).count());
+    set(request.arguments, "MaxQueryTime", wait.count());
   }
   session_.call(id, encode_call(request.method, request.arguments));
   flush();
@@ -81,6 +89,11 @@ void connection::abandon(std::uint64_t caller) {
 void connection::on_response(std::uint64_t id, call_result response) {
   const auto ended = std::move(calls_.extract(id).mapped());
   shared_.erase(ended.shared_as);
+  if (ended.watched_index != 0 && response && stream_.is_open() && steady_now() < ended.due) {
+    if (const auto index = m::read_msgpack_token(find_member(*response, "Index"));
+        index && index->bits == ended.watched_index)
+      handlers_.on_interrupted();
+  }
   if (ended.callers.empty())
     --abandoned_;
   const auto shared = std::make_shared<const call_result>(std::move(response));

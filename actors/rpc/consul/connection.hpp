@@ -24,6 +24,8 @@ class connection : public std::enable_shared_from_this<connection> {
   struct handlers {
     std::function<void(bool has_pong)> on_received;  // after the responses
     std::function<void(const m::failure&)> on_end;
+    // A blocking call has ended early without a change, as at a restore or a shutdown.
+    std::function<void()> on_interrupted = [] {};
   };
 
   connection(boost::asio::io_context& io, std::unique_ptr<net::byte_stream> stream)
@@ -42,6 +44,8 @@ class connection : public std::enable_shared_from_this<connection> {
   struct open_call {
     std::string shared_as;  // empty: it is not shared
     bool is_shortened = false;
+    std::uint64_t watched_index = 0;  // 0: an early response means nothing
+    std::chrono::steady_clock::time_point due;
     std::map<std::uint64_t, response_handler> callers;  // the first had the call's ID
   };
 

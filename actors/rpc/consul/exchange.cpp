@@ -161,7 +161,7 @@ exchange::slot* exchange::find_response(call_kind kind, std::string_view method,
     found.kind = kind;
   }
   if (!found.response) {
-    send(found, kind == call_kind::query ? min_index_ : 0);
+    send(found, kind == call_kind::query && !reads_first_ ? min_index_ : 0);
     is_waiting_ = true;
     return nullptr;
   }

@@ -93,6 +93,8 @@ class exchange {
 
   step run();
   void on_response(const std::string& key, std::shared_ptr<const call_result> response);
+  // Before run(): a blocking query begins with a read, which also notices a lower index.
+  void read_first() { reads_first_ = true; }
   // From now on the request does not block.
   void end_wait();
   std::chrono::milliseconds wait_max() const { return wait_max_; }
@@ -128,6 +130,7 @@ class exchange {
   std::chrono::milliseconds wait_max_ = std::chrono::milliseconds::max();
   std::map<std::string, slot> slots_;
   bool has_written_ = false;
+  bool reads_first_ = false;
 
   // Of the current run.
   value arguments_;

@@ -1,6 +1,7 @@
 #include "actors/rpc/consul/server_standing.hpp"
 
 #include <algorithm>
+#include <bit>
 
 #include "actors/rpc/consul/exchange.hpp"
 #include "messages/cluster/cluster_id.hpp"
@@ -16,10 +17,18 @@ void server_standing::on_stats(const value& stats) {
   lag_ = contact ? std::chrono::floor<std::chrono::milliseconds>(*contact) : never;
   term_ = stats["LastTerm"].bits;
   last_index_ = stats["LastIndex"].bits;
+  if (followed_ != consul_cluster_id || last_index_ >= expected_index_)
+    return;
+  // Only a leader's short log means that the servers were rebuilt.
+  if (stats["LastContact"].bytes == "0")
+    on_restore(probe_epoch_);
+  else
+    lag_ = never;
 }
 
 void server_standing::on_seen(const m::SeenState& seen, bool has_troupe_server) {
   followed_ = seen.cluster_id();
+  epoch_ = seen.epoch();
   seen_index_ = std::max(seen.index(), seen.log_index());
   yields_ = followed_ == 0 && has_troupe_server;
 }
@@ -40,7 +49,8 @@ m::result<void> server_standing::admit() const {
       m::errc::no_leader,
       "No cluster leader: the server runs Consul, but this agent follows the troupe cluster " +
           m::cluster_id_text(followed_) +
-          "; start that cluster's servers, or run `troupe operator cluster forget` on this agent",
+          "; start that cluster's servers, or stop this agent and delete seen-state in its data "
+          "directory",
       m::error_reason::other_cluster};
 }
 
@@ -52,7 +62,13 @@ m::ServerState server_standing::state() const {
   if (!lag_ || yields_)
     return state;
   state.set_cluster_id(consul_cluster_id);
-  state.set_claim(term_);
+  state.set_claim(term_ << 32U);
+  if (refuted_epoch_ == epoch_) {  // a restore is a claim too
+    state.set_claim(state.claim() + epoch_ + 1);
+    state.set_refuted_epoch(epoch_);
+  }
+  // Rounded, because the agent persists each change.
+  state.set_policy_index(std::bit_floor(last_index_));
   state.set_adopted(last_index_ >= seen_index_);
   state.set_lag_ms(lag_->count());
   return state;

@@ -12,11 +12,20 @@ namespace troupe::actors::consul {
 
 class server_standing {
  public:
-  // The response of Status.RaftStats.
+  // The request and the response of Status.RaftStats.
+  void on_probe() {
+    expected_index_ = seen_index_;
+    probe_epoch_ = epoch_;
+  }
   void on_stats(const value& stats);
   // What the agent follows. `has_troupe_server` counts only while that is nothing.
   void on_seen(const messages::SeenState& seen, bool has_troupe_server);
 
+  // The server may have replaced its state, whose indexes can then be lower. The agent then begins
+  // a new epoch, unless it has left this one already.
+  void on_restore(std::uint32_t epoch) { refuted_epoch_ = epoch; }
+
+  std::uint32_t epoch() const { return epoch_; }
   bool is_known() const { return lag_.has_value(); }
   bool is_outdated() const;
   // Fails if the agent belongs to another cluster.
@@ -30,6 +39,10 @@ class server_standing {
   std::uint64_t last_index_ = 0;
   std::uint64_t seen_index_ = 0;
   std::uint64_t followed_ = 0;
+  std::uint64_t expected_index_ = 0;
+  std::uint32_t epoch_ = 0;
+  std::uint32_t probe_epoch_ = 0;
+  std::optional<std::uint32_t> refuted_epoch_;
   bool yields_ = false;
 };
 

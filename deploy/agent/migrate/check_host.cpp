@@ -277,8 +277,11 @@ class host_check {
   void check_registration(const m::NodeService& service, const std::string& own_token) {
     const auto subject = "service " + service.id();
     check_fields(service, subject);
-if (service.meta().contains("consul-wan-federation"))
-  found_.add({severity::blocker, "federation", "A mesh gateway would no longer carry the servers' WAN traffic.", "Try another host."}, subject);
+    if (service.meta().contains("consul-wan-federation"))
+      found_.add(
+          {severity::blocker, "federation",
+           "A mesh gateway would no longer carry the servers' WAN traffic.", "Try another host."},
+          subject);
     for (const auto& upstream : service.proxy().upstreams()) {
       if (!upstream.destination_peer().empty())
         add_peering("An upstream in a peer would be unreachable.", subject);

@@ -1,6 +1,7 @@
 // A node's own certificate while it runs, and what a server tells those who come for one.
 #include <algorithm>
 
+#include "actors/rpc/consul/channel.hpp"
 #include "actors/runtime/outside.hpp"
 #include "actors/telemetry/log.hpp"
 #include "deploy/agent/cloud_join/cloud_entry.hpp"
@@ -125,6 +126,18 @@ bool renew_without_leader(const agent_config& config, const storage::state_machi
   return renewed && *renewed;
 }
 
+// Consul's agent requests a certificate at each start. This one keeps it, to start during an
+// outage, so it may have one of a CA that the servers no longer trust. Returns whether there is a
+// new one.
+bool enroll_again(const agent_config& config) {
+  if (config.enrollment.by_token || !actors::consul::take_certificate_rejection())
+    return false;
+  const auto enrolled = enroll_once(config, [](std::chrono::milliseconds) { return true; });
+  if (!enrolled)
+    actors::log::error("agent: failed to replace the TLS certificate: {}", enrolled.error().detail);
+  return enrolled.has_value();
+}
+
 }  // namespace
 
 // From the node's keeper, which may wait for the disk.
@@ -132,7 +145,7 @@ void node_security::keep(const m::OwnCredentials& credentials, const agent_confi
   const bool keeps_ca = config.server && config.enrollment.wanted && !config.dev;
   if (credentials.renewal_failed()) {
     if (keeps_ca ? !renew_without_leader(config, *data.storage.machine)
-                 : !restore_previous_certificate(config))
+                 : !restore_previous_certificate(config) && !enroll_again(current))
       return;
   } else {
     const auto stored = keeps_ca ? stored_ca(*data.storage.machine) : std::optional<m::CaRootSet>();

@@ -126,9 +126,11 @@ void set_token(exchange& with, const m::AclTokenSet& command, m::AclToken& out) 
 }
 
 void bootstrap_acls(exchange& with, const m::AclBootstrap& command, m::CommandResult& out) {
-  if (!command.token().secret_id().empty()) with.fail(unsupported("the field BootstrapSecret"));
+  if (!command.token().secret_id().empty())
+    with.fail(unsupported("the field BootstrapSecret"));
   with.decode(with.write("ACL.BootstrapTokens", object()), *out.mutable_acl()->mutable_token());
-  if (const auto why = with.recover(m::errc::forbidden)) out.set_error("Permission denied: " + why->detail);
+  if (const auto why = with.recover(m::errc::forbidden))
+    out.set_error("Permission denied: " + why->detail);
 }
 
 void write_acl(exchange& with, const m::AclWrite& command, m::CommandResult& out) {

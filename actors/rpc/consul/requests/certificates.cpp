@@ -9,8 +9,8 @@
 #include "messages/ca/connect.pb.h"
 #include "messages/json/json_codec.hpp"
 #include "messages/msgpack/fill_row.hpp"
-#include "messages/text/base64.hpp"
 #include "messages/text/ascii.hpp"
+#include "messages/text/base64.hpp"
 
 namespace troupe::actors::consul {
 
@@ -80,10 +80,12 @@ void configure_ca(exchange& with, const m::CaConfigure& request, m::CaConfigured
     const auto spelled = with.encode(written);
     for (std::size_t i = 0; i < spelled.keys.size(); ++i) {
       const auto name = m::folded(spelled.keys[i]);
-const auto typed = std::ranges::find_if(config.keys, [&](const auto& key) { return m::folded(key) == name; });
-if (typed != config.keys.end()) set(config, std::string(*typed), value());
-config.keys.push_back(spelled.keys[i]);
-config.items.push_back(spelled.items[i]);
+      const auto typed = std::ranges::find_if(
+          config.keys, [&](const auto& key) { return m::folded(key) == name; });
+      if (typed != config.keys.end())
+        set(config, std::string(*typed), value());
+      config.keys.push_back(spelled.keys[i]);
+      config.items.push_back(spelled.items[i]);
     }
   }
   set(configuration, "Config", std::move(config));

@@ -72,6 +72,8 @@ void operate_keyrings(exchange& with, const m::OperateKeyrings& request, m::Keyr
 }
 
 void fire_event(exchange& with, const m::FireUserEvent& request, m::Done& /*out*/) {
+  if (!request.name().starts_with(m::event_pool_prefix))
+    return with.fail(unsupported("this event"));
   // The server adds the prefix. Any server may fire it, as during an election.
   with.write("Internal.EventFire",
              object({{"Name", request.name().substr(m::event_pool_prefix.size())},

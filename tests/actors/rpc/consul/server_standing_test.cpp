@@ -32,6 +32,7 @@ struct mixed_pool {
     troupe.set_policy_index(100);
     for (; seconds > 0; --seconds, now += 1s) {
       describe(troupe_runs);
+      consul.on_probe();
       consul.on_stats(
           object({{"LastContact", "0"}, {"LastTerm", consul_term}, {"LastIndex", consul_index}}));
       if (consul_runs)
@@ -90,6 +91,22 @@ TEST(consul_standing, a_stray_troupe_server_takes_no_agent_from_consul) {
   mixed_pool pool;
   EXPECT_TRUE(pool.run(1, false, true));
   EXPECT_TRUE(pool.run(60, true, true));
+}
+
+TEST(consul_standing, a_restore_or_a_rebuild_begins_one_epoch) {
+  mixed_pool pool;
+  const auto has_rolled_back = [&] { return pool.seen.cores().at("dc1").rolled_back_at() != 0ms; };
+  for (std::uint32_t epoch = 0; epoch < 3; ++epoch) {
+    EXPECT_TRUE(pool.run(5, false, true));
+    EXPECT_EQ(pool.seen.epoch("dc1"), epoch);
+    pool.consul.on_restore(epoch);
+  }
+  pool.run(5, false, true);
+  EXPECT_FALSE(has_rolled_back());
+  pool.consul_index = 20;
+  EXPECT_TRUE(pool.run(5, false, true));
+  EXPECT_EQ(pool.seen.epoch("dc1"), 4);
+  EXPECT_TRUE(has_rolled_back());
 }
 
 TEST(consul_standing, a_server_without_a_leader_is_outdated) {

@@ -1,0 +1,75 @@
+"""Backups through a troupe client, and Consul servers whose state is replaced under it."""
+
+import shutil
+
+import pytest
+
+from support.access import ROOT, ask
+from support.agent import BINARY
+from under_consul.cluster import CONSUL, REFUSAL, eventually
+
+pytestmark = pytest.mark.consul
+CALLER = {"Target": "db", "ClientCertURI": "spiffe://{}/ns/default/dc/dc1/svc/web"}
+
+
+def add_instance(cluster, node):
+    cluster.api("PUT", "catalog/register", {"Node": node, "Address": "127.0.0.9", "Service": {"Service": "db"}})
+
+
+def cached_nodes(host):
+    found = ask(host, "GET", "/v1/health/service/db?cached", ROOT)
+    return found.status == 200 and [each["Node"]["Node"] for each in found.json()]
+
+
+def rebuild(cluster):
+    [server] = cluster.servers
+    server.kill()
+    shutil.rmtree(server.data_dir / "raft")
+    server.run(CONSUL)
+
+
+def test_a_restore_reaches_cached_results(clusters, tmp_path):
+    cluster = clusters()
+    host, file = cluster.client().run(BINARY), tmp_path / "backup.snap"
+    caller = CALLER | {"ClientCertURI": CALLER["ClientCertURI"].format(host.api("GET", "connect/ca/roots")["TrustDomain"])}
+
+    def state():
+        return cached_nodes(host), host.api("POST", "agent/connect/authorize", caller)["Authorized"]
+
+    add_instance(cluster, "a")
+    assert host.cli(BINARY, "snapshot", "save", file).stdout.startswith("Saved and verified")
+    for _ in range(3):
+        add_instance(cluster, "b")
+        cluster.api("PUT", "connect/intentions/exact?source=web&destination=db", {"Action": "allow"})
+        eventually(lambda: state() == (["a", "b"], True), "the changes")
+        restored = host.cli(BINARY, "snapshot", "restore", file)
+        assert restored.stdout == "Restored snapshot\n", restored.stderr
+        eventually(lambda: state() == (["a"], False), "the restored state")
+    assert "rollback" not in host.log_text()
+
+
+def test_a_troupe_snapshot_does_not_reach_the_servers(clusters, tmp_path):
+    host, file = clusters().client().run(BINARY), tmp_path / "troupe.snap"
+    file.write_bytes(clusters(binary=BINARY, acl=False).api("GET", "snapshot"))
+    assert REFUSAL in ask(host, "PUT", "/v1/snapshot", ROOT, file.read_bytes()).text
+    assert REFUSAL in host.cli(BINARY, "snapshot", "restore", file).stderr
+
+
+def test_cached_results_follow_rebuilt_servers(clusters):
+    cluster = clusters(acl=False, auto_encrypt=False)
+    for _ in range(300):
+        cluster.api("PUT", "kv/a")
+    add_instance(cluster, "a")
+    host = cluster.client().run(BINARY)
+    assert cached_nodes(host) == ["a"]
+    rebuild(cluster)
+    add_instance(cluster, "b")
+    eventually(lambda: cached_nodes(host) == ["b"], "the new state")
+
+
+def test_a_certificate_of_a_lost_ca_is_replaced(clusters):
+    cluster = clusters(acl=False)
+    host = cluster.client().run(BINARY)
+    host.kill()
+    rebuild(cluster)
+    assert host.run(BINARY).api("PUT", "kv/a")
