@@ -91,8 +91,11 @@ class translator : public std::enable_shared_from_this<translator> {
     }
     if (frame.has_seen())
       standing_.on_seen(frame.seen(), frame.seen().cluster_id() == 0 && has_troupe_server_());
-    // Its response does as a pong.
-    if (!refresh_standing() && frame.ping())
+    // Any recent response does as a pong.
+    const bool needs_pong = !refresh_standing() && frame.ping();
+    if (needs_pong && steady_now() < responded_ + busy_ping_interval)
+      outgoing().set_pong(true);
+    else if (needs_pong)
       connection_->ping();
     for (const auto& request : frame.requests()) {
       if (standing_.is_known())
@@ -294,6 +297,8 @@ class translator : public std::enable_shared_from_this<translator> {
   }
 
   void on_received(bool has_pong) {
+    if (!has_pong)
+      responded_ = steady_now();
     if (has_pong)
       outgoing().set_pong(true);
     else if (handlers.on_progress)
@@ -322,6 +327,7 @@ class translator : public std::enable_shared_from_this<translator> {
   std::shared_ptr<connection> connection_;
   server_standing standing_;
   link::time_point refreshed_;
+  link::time_point responded_;
   link::time_point reads_first_until_;
   std::vector<m::LinkRequest> held_;                   // until the standing is known
   std::map<std::uint64_t, request_pointer> requests_;  // by the link's ticket

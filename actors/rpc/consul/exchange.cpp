@@ -6,6 +6,7 @@
 #include <fmt/format.h>
 
 #include "messages/msgpack/fill_row.hpp"
+#include "messages/msgpack/transcode.hpp"
 #include "messages/msgpack_token.hpp"
 
 namespace troupe::actors::consul {
@@ -33,6 +34,21 @@ const Message& payload_of(const Message& request) {
 
 m::failure unreadable(const m::failure& why) {
   return {m::errc::failed, "cannot read the Consul server's response: " + why.detail};
+}
+
+// Consumes the first of `rows`, unless it needs fill_row().
+bool add_plain_row(std::string_view& rows, const FieldDescriptor& field, Message& into,
+                   std::string& buffer) {
+  auto rest = rows;
+  buffer.clear();
+  if (!m::msgpack::transcode(rest, *field.message_type(), buffer))
+    return false;
+  const bool is_read = into.GetReflection()->AddMessage(&into, &field)->ParseFromString(buffer);
+  if (is_read)
+    rows = rest;
+  else
+    into.GetReflection()->RemoveLast(&into, &field);
+  return is_read;
 }
 
 m::result<value> parse_value(std::string_view bytes) {
@@ -94,12 +110,13 @@ void exchange::concurrently(const std::function<void()>& part) {
 
 void exchange::query_into(std::string_view method, value arguments, Message& into,
                           std::string_view results) {
-  const auto* found = find_response(call_kind::query, method, std::move(arguments));
+  auto* found = find_response(call_kind::query, method, std::move(arguments));
   if (found == nullptr)
     return;
+  std::string buffer;
   for (const auto& [field, path] : parse_field_names(*into.GetDescriptor(), results)) {
     const auto dot = path.find('.');
-    auto member = find_member(**found->response, path.substr(0, dot));
+    auto member = member_of(*found, path.substr(0, dot));
     // Go sends nil for an empty list, so this is not the expected struct.
     if (member.empty())
       return fail(unreadable({.detail = "it lacks " + path}));
@@ -109,6 +126,8 @@ void exchange::query_into(std::string_view method, value arguments, Message& int
     const bool has_rows = field->is_repeated() && field->message_type() != nullptr && head &&
                           head->what == m::msgpack_token::kind::array;
     for (member.remove_prefix(has_rows ? head->head_bytes : 0); !member.empty() && !failure_;) {
+      if (has_rows && add_plain_row(member, *field, into, buffer))
+        continue;
       auto next = parse_value(take_value(member));
       if (!next)
         fail(unreadable(next.error()));
@@ -262,12 +281,17 @@ void exchange::translate(const Message& request, Message& response) {
   (*row)->translate(*this, request, response);
 }
 
-m::QueryMeta exchange::meta_of(const slot& one) {
+std::string_view exchange::member_of(slot& one, std::string_view key) {
+  if (one.members.empty())
+    one.members = split_map(**one.response);
+  const auto found = one.members.find(key);
+  return found == one.members.end() ? std::string_view() : found->second;
+}
+
+m::QueryMeta exchange::meta_of(slot& one) {
   const auto number = [&](std::string_view key) -> std::uint64_t {
     if (!one.decoded)
-      return m::read_msgpack_token(find_member(**one.response, key))
-          .value_or(m::msgpack_token())
-          .bits;
+      return m::read_msgpack_token(member_of(one, key)).value_or(m::msgpack_token()).bits;
     const auto& body = *one.decoded;
     return (body.is == value::kind::array && !body.items.empty() ? body.items.back() : body)[key]
         .bits;
@@ -339,6 +363,7 @@ void exchange::on_response(const std::string& key, std::shared_ptr<const call_re
   found->second.is_in_flight = false;
   found->second.response = std::move(response);
   found->second.decoded.reset();
+  found->second.members.clear();
   // Plain reads that were made before this call blocked may predate its response.
   if (found->second.sent.min_index != 0)
     std::erase_if(slots_, [](const auto& each) {

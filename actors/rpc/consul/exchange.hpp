@@ -108,6 +108,7 @@ class exchange {
     bool is_in_flight = false;
     std::shared_ptr<const call_result> response;
     std::optional<value> decoded;
+    std::map<std::string_view, std::string_view> members;  // of `response`
   };
 
   void translate(const Message& request, Message& response);
@@ -116,7 +117,8 @@ class exchange {
   const value& body_of(slot* from);
   void send(slot& one, std::uint64_t min_index);
   void fill(const value& from, Message& into, bool is_strict);
-  static m::QueryMeta meta_of(const slot& one);
+  static std::string_view member_of(slot& one, std::string_view key);
+  static m::QueryMeta meta_of(slot& one);
   m::QueryMeta combined_meta();
   bool keeps_waiting(std::uint64_t index);
 

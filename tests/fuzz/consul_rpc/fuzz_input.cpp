@@ -11,6 +11,7 @@
 #include "messages/catalog/catalog.pb.h"
 #include "messages/ensure.hpp"
 #include "messages/msgpack/fill_row.hpp"
+#include "messages/msgpack/transcode.hpp"
 
 namespace troupe::tests::fuzz {
 
@@ -29,6 +30,11 @@ void check_row(const consul::value& from) {
 void check_value(std::string_view bytes) {
   ensure(consul::find_member(bytes, "Index").size() <= bytes.size());
   const auto size = consul::value_scanner(1).scan(bytes, bytes.size());
+  std::string wire;
+  if (auto rest = bytes;
+      messages::msgpack::transcode(rest, *messages::ServiceHealth::descriptor(), wire))
+    ensure(size && *size == bytes.size() - rest.size() &&
+           messages::ServiceHealth().ParseFromString(wire));
   messages::msgpack::decoder from{std::string(bytes)};
   const auto decoded = from.next();
   if (!decoded)

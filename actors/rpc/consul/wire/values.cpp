@@ -115,18 +115,22 @@ std::string_view take_value(std::string_view& bytes) {
   return first;
 }
 
-std::string_view find_member(std::string_view map, std::string_view key) {
+std::map<std::string_view, std::string_view> split_map(std::string_view map) {
+  std::map<std::string_view, std::string_view> members;
   const auto head = messages::read_msgpack_token(map);
   if (!head || head->what != msgpack_token::kind::map)
     return {};
   for (map.remove_prefix(head->head_bytes); !map.empty();) {
     const auto name = take_value(map);
     const auto member = take_value(map);
-    if (const auto text = messages::read_msgpack_token(name);
-        text && name.substr(text->head_bytes) == key)
-      return member;
+    if (const auto text = messages::read_msgpack_token(name))
+      members[name.substr(text->head_bytes)] = member;
   }
-  return {};
+  return members;
+}
+
+std::string_view find_member(std::string_view map, std::string_view key) {
+  return split_map(map)[key];
 }
 
 }  // namespace troupe::actors::consul

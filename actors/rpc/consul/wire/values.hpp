@@ -4,6 +4,7 @@
 #include <concepts>
 #include <cstdint>
 #include <initializer_list>
+#include <map>
 #include <ranges>
 #include <string>
 #include <string_view>
@@ -68,7 +69,9 @@ class value_scanner {
 
 // Removes the first value from `bytes`, which a scanner has accepted, and returns it.
 std::string_view take_value(std::string_view& bytes);
-// The member of an encoded map; empty: it has none.
+// The encoded members of an encoded map.
+std::map<std::string_view, std::string_view> split_map(std::string_view map);
+// Empty: it has none.
 std::string_view find_member(std::string_view map, std::string_view key);
 
 }  // namespace troupe::actors::consul

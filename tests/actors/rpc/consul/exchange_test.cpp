@@ -9,6 +9,8 @@
 #include "actors/rpc/request_type.hpp"
 #include "messages/command.pb.h"
 #include "messages/legacy_errors.hpp"
+#include "messages/msgpack/fill_row.hpp"
+#include "messages/msgpack/transcode.hpp"
 #include "messages/proposal.pb.h"
 #include "tests/messages/random_message.hpp"
 
@@ -80,6 +82,42 @@ TEST(consul_exchange, a_field_that_consul_lacks_is_refused_before_any_call) {
   const auto step = exchange_for(write).run();
   EXPECT_TRUE(step.calls.empty());
   EXPECT_EQ(error_in(step), "cannot use the field MutualTLSMode: the servers run Consul");
+}
+
+// Without the fields that cannot be sent.
+value sendable(const Message& row) {
+  auto made = object();
+  for (int i = 0; i < row.GetDescriptor()->field_count(); ++i) {
+    const auto& field = *row.GetDescriptor()->field(i);
+    if (auto member = consul_requests().encode(row, field))
+      set(made, field.json_name(), *std::move(member));
+  }
+  return made;
+}
+
+TEST(consul_exchange, the_fast_path_reads_rows_as_the_general_one) {
+  int transcoded = 0;
+  for (unsigned seed = 0; seed < 400; ++seed) {
+    std::mt19937_64 random(seed);
+    m::CheckServiceNode given;
+    for (auto* part :
+         std::vector<Message*>{given.mutable_node(), given.mutable_service(), given.add_checks()})
+      tests::fill_at_random(*part, random, 1 + static_cast<int>(seed % 3));
+    const auto row = object({{"Node", sendable(given.node())},
+                             {"Service", sendable(given.service())},
+                             {"Checks", array(std::vector{sendable(given.checks(0))})}});
+    const auto bytes = to_bytes(row);
+    std::string wire;
+    if (std::string_view rest = bytes;
+        !m::msgpack::transcode(rest, *m::CheckServiceNode::descriptor(), wire))
+      continue;
+    ++transcoded;
+    m::CheckServiceNode fast;
+    m::CheckServiceNode general;
+    ASSERT_TRUE(fast.ParseFromString(wire) && fill_row(row, general, {true, true}));
+    EXPECT_EQ(fast.DebugString(), general.DebugString()) << seed;
+  }
+  EXPECT_GT(transcoded, 100);
 }
 
 TEST(consul_exchange, a_write_is_sent_once) {
