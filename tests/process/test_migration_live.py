@@ -26,7 +26,7 @@ from support.ports import free_port
 
 CONSUL = os.environ.get("CONSUL")
 pytestmark = [pytest.mark.consul, pytest.mark.safety]
-MIXED = "Consul and troupe agents cannot share a datacenter or federate"
+MIXED = "a troupe server can neither serve Consul's agents nor federate with them"
 
 
 def eventually(condition, what):
@@ -300,7 +300,7 @@ def test_a_datacenter_moves_and_returns_while_its_mesh_serves(hosts, mesh, tmp_p
         for each in dc.servers:
             each.return_consul_data()
             each.run(CONSUL)
-        eventually(lambda: ask(dc.clients[0], "GET", "/v1/kv/lock", holder).status == 200, "a troupe client under Consul's servers")
+        eventually(lambda: "delete seen-state" in ask(dc.clients[0], "GET", "/v1/kv/lock", holder).text, "the refusal of the older state")
         dc.wait_until_whole(dc.root)
         switch_clients(CONSUL, Host.return_consul_data)
         assert_working()
