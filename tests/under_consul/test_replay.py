@@ -4,6 +4,7 @@ import contextlib
 import os
 import pathlib
 import re
+import time
 
 import pytest
 from gossip.pool import serf_member
@@ -231,3 +232,11 @@ def test_a_registration_that_the_servers_cannot_store_is_refused(client):
         response = ask(client, "PUT", "/v1/agent/service/register", ROOT, {"Name": "web", "Port": 80} | fields)
         assert (response.status, response.text) == (501, "cannot use the field Locality: the servers run Consul")
     assert client.api("GET", "agent/services") == {}
+
+
+def test_a_query_that_the_server_does_not_block_waits_at_the_agent(replay, client):
+    replay.overrides["Health.ServiceNodes"] = lambda call: call.respond(pack({"Index": 0, "Nodes": None}))
+    began = time.monotonic()
+    assert client.api("GET", "health/connect/hidden?index=1&wait=1s") == []
+    assert time.monotonic() - began >= 1
+    assert sum(each.method == "Health.ServiceNodes" for each in client.calls) <= 2

@@ -44,6 +44,11 @@ bool follows_consul(const std::string& datacenter) {
   });
 }
 
+// Without service:read, a query for a service's proxies does not block, and its caller would spin.
+bool lacks_index(const call_result& response) {
+  return response && find_member(*response, "Index") == std::string_view("\0", 1);
+}
+
 struct open_request {
   open_request(boost::asio::io_context& io, exchange given) : calls(std::move(given)), timer(io) {}
 
@@ -221,11 +226,16 @@ class translator : public std::enable_shared_from_this<translator> {
       return respond(request->ticket, *std::move(step.outcome));
     const auto wait = arm_timer(request);
     for (auto& call : step.calls) {
-      auto then = [this, weak = std::weak_ptr(request), key = call.key,
-                   blocks = call.min_index != 0](auto response, bool is_full_wait) {
+      auto then = [this, weak = std::weak_ptr(request), key = call.key, min_index = call.min_index](
+                      auto response, bool is_full_wait) {
         const auto waiting = weak.lock();  // forget() abandons its calls
+        if (min_index == 1 && !waiting->is_busy && lacks_index(*response)) {
+          waiting->calls.limit_wait(agent_.token_ttl);
+          arm_timer(waiting);
+          return;
+        }
         waiting->responses.emplace_back(key, std::move(response));
-        waiting->is_wait_over = waiting->is_wait_over || (blocks && is_full_wait);
+        waiting->is_wait_over = waiting->is_wait_over || (min_index != 0 && is_full_wait);
         advance(waiting);
       };
       request->callers.push_back(connection_->call(std::move(call), wait, std::move(then)));

@@ -22,14 +22,14 @@ const Part& part_of(const Message& whole, const std::string& name) {
 }
 
 // Of a write, the payload of its command.
-const Message& payload_of(const Message& request) {
+const Message* payload_of(const Message& request) {
   const auto* field = request.GetDescriptor()->FindFieldByName("command");
   if (field == nullptr)
-    return request;
+    return &request;
   const auto& command = request.GetReflection()->GetMessage(request, field);
   const auto* kind = command.GetReflection()->GetOneofFieldDescriptor(
       command, command.GetDescriptor()->oneof_decl(0));
-  return kind == nullptr ? command : command.GetReflection()->GetMessage(command, kind);
+  return kind == nullptr ? &command : &command.GetReflection()->GetMessage(command, kind);
 }
 
 m::failure unreadable(const m::failure& why) {
@@ -335,7 +335,7 @@ exchange::step exchange::run() {
   writes_ = 0;
   is_waiting_ = false;
   const std::unique_ptr<Message> response(empty_response_.New());
-  translate(payload_of(*request_), *response);
+  translate(*payload_of(*request_), *response);
   if (failure_) {
     if (has_written_)
       failure_->code = m::errc::maybe_done;
