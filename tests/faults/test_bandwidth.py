@@ -6,7 +6,7 @@ import os
 import pytest
 
 from faults.test_peering import repeating
-from support.agent import wait_for
+from support.agent import has_logged, wait_for
 
 
 def write_large_values(agents, count):
@@ -58,7 +58,7 @@ def test_a_follower_catches_up_while_the_leaders_link_is_full(start_datacenter, 
         behind.start()
         wait_for(lambda: index(leader, "commit_index") - 4 <= index(behind, "applied_index"), seconds=40, every=0.2, what="the catch-up")
     wait_for(lambda: f"follower has caught up: address={behind.address}" in leader.log_text(), every=0.1, what="the log line")
-    assert f"follower is catching up: address={behind.address}" in leader.log_text()
+    assert has_logged(leader, f"follower is catching up: address={behind.address}")
     assert ("snapshot_bytes_sent=" in leader.log_text()) == bool(snapshots)
     assert datacenter.term() == term
 

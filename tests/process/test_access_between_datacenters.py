@@ -5,7 +5,7 @@ from concurrent.futures import ThreadPoolExecutor
 import pytest
 
 from support.access import ROOT, ask, made, token_for
-from support.agent import wait_for
+from support.agent import has_logged, wait_for
 from support.sites import site, wan_address
 
 pytestmark = pytest.mark.safety
@@ -83,7 +83,7 @@ def test_without_a_token_that_may_nothing_is_copied_and_the_agent_says_so(agents
     del config["acl"]["tokens"]
     here = second.server(f"-retry-join-wan={wan_address(there)}", config=config)
     wait_for(lambda: "lacks permission" in here.get("/v1/acl/replication").json()["LastErrorMessage"], seconds=30, what="the reason")
-    assert 'token "replication"' in here.log_text()
+    assert has_logged(here, 'token "replication"')
     # The federation runbook: the management token works before anything is replicated.
     assert ask(here, "PUT", "/v1/agent/token/replication", ROOT, {"Token": ROOT}).status == 200
     assert ask(here, "PUT", "/v1/kv/a", ROOT, "1").status == 200

@@ -6,7 +6,7 @@ import uuid
 import pytest
 
 from support.access import DENY, ROOT, ask, made, run, token_for
-from support.agent import wait_for
+from support.agent import has_logged, wait_for
 
 pytestmark = pytest.mark.safety
 
@@ -71,7 +71,7 @@ def test_access_control_tried_out_before_it_is_in_force(agents):
     assert [token["AccessorID"], "key:write", "2", "other"] in lines
     assert not [line for line in lines if line[-1].startswith("app/")]
     assert any("key:read" in line for line in lines), "who showed no token"
-    assert f'token {token["AccessorID"]} would be denied key:write on "other"' in agent.log_text()
+    assert has_logged(agent, f'token {token["AccessorID"]} would be denied key:write on "other"')
 
 
 def test_the_way_back_in_for_whoever_has_lost_all_tokens(agents):

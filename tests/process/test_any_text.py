@@ -6,7 +6,7 @@ import subprocess
 
 import pytest
 
-from support.agent import BINARY, wait_for
+from support.agent import BINARY, has_logged, wait_for
 
 LATIN_1 = b"caf\xe9"
 SHOWN = "caf\ufffd"
@@ -134,5 +134,5 @@ def test_a_node_may_have_any_name(agents, datacenter):
 
     wait_for(lambda: nodes_of_service() == [SHOWN], what="the service of the node")
     assert SHOWN in [each["Name"] for each in server.get("/v1/agent/members").json()]
-    assert "node_name is not UTF-8" in other.log_text()
+    assert has_logged(other, "node_name is not UTF-8")
     restarted(server)

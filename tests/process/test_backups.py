@@ -9,7 +9,7 @@ import time
 import pytest
 
 from support import backups
-from support.agent import wait_for
+from support.agent import has_logged, wait_for
 from support.backups import DEADLINE, FUTURE, OLD, RENAMED, metric, saved_places, wait_for_log, wait_for_saves
 from support.sites import site
 
@@ -29,7 +29,7 @@ def test_other_files_neither_stop_the_schedule_nor_get_deleted(agents, snapshot_
         writer = snapshot_agents(f"-path={tmp_path}", "-interval=1h", "-keep=1")
     [saved] = wait_for_saves(writer, 1)
     wait_for(lambda: not (tmp_path / OLD).exists(), DEADLINE, what="retention")
-    assert f"dated in the future, up to {tmp_path / FUTURE}" in writer.log_text()
+    assert has_logged(writer, f"dated in the future, up to {tmp_path / FUTURE}")
     if kind == "server":
         wait_for(lambda: metric(writer, "snapshots.future_dated") == 1, DEADLINE, what="the gauge")
         wait_for(lambda: abs(metric(writer, "snapshots.last_good") - time.time()) < 600, DEADLINE, what="the true time")

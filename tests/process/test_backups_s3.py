@@ -8,7 +8,7 @@ import subprocess
 import pytest
 
 from support import backups
-from support.agent import wait_for
+from support.agent import has_logged, wait_for
 from support.aws import HANG_UP, credential_service, isolated_aws  # noqa: F401
 from support.backups import DEADLINE, OLD, metric, wait_for_log, wait_for_saves
 from support.s3_store import KEY_ID, SECRET, refusal, s3_store
@@ -110,7 +110,7 @@ def test_an_endless_response_is_cut_off(store, to_bucket):
     store.intercept = lambda request: request.method == "GET" and (200, "x" * (17 << 20))
     writer = to_bucket(store.endpoint, KEYS, "-keep=0")
     wait_for_saves(writer, 1)
-    assert "the response exceeds 16777216 bytes" in writer.log_text()
+    assert has_logged(writer, "the response exceeds 16777216 bytes")
 
 
 def test_a_signal_ends_a_request_that_hangs(to_bucket):
@@ -169,7 +169,7 @@ def test_half_a_key_pair_is_an_error(agents, store, to_bucket):
     del half["snapshots"]["aws_storage"]["secret_access_key"]
     server = agents(config=half)
     wait_for_log(server, "scheduled snapshot failed")
-    assert "must be given together" in server.log_text() and not store.requests
+    assert has_logged(server, "must be given together") and not store.requests
 
 
 def test_the_environment_supplies_the_secret_of_a_configured_key_id(agents, store):
@@ -214,7 +214,7 @@ def test_a_missing_profile_is_an_error(store, issuer, to_bucket, tmp_path):
     environment = with_instance_role(issuer) | {"AWS_SHARED_CREDENTIALS_FILE": str(file), "AWS_PROFILE": "backup"}
     writer = to_bucket(store.endpoint, environment)
     wait_for_log(writer, "Error saving snapshot")
-    assert f"{file} has no profile [backup]" in writer.log_text()
+    assert has_logged(writer, f"{file} has no profile [backup]")
     assert not issuer.requests and not store.requests
 
 
@@ -284,5 +284,5 @@ def test_a_rejected_identity_is_reported_and_no_other_stands_in(store, issuer, t
     (tmp_path / "token").write_text("hush-wrong")
     writer = to_bucket(store.endpoint, with_instance_role(issuer) | environment_for(kind, issuer, tmp_path / "token"))
     wait_for_log(writer, "Error saving snapshot")
-    assert error in writer.log_text() and "hush" not in writer.log_text()
+    assert has_logged(writer, error) and "hush" not in writer.log_text()
     assert issuer.issued == 0 and not store.requests

@@ -7,7 +7,7 @@ import time
 import pytest
 
 from support import backups, seaweedfs
-from support.agent import wait_for
+from support.agent import has_logged, wait_for
 from support.aws import isolated_aws  # noqa: F401
 from support.backups import DEADLINE, FUTURE, OLD, RENAMED, wait_for_log, wait_for_saves
 from support.seaweedfs import BUCKET, secret_of
@@ -67,7 +67,7 @@ def test_a_write_only_key_is_enough(s3, to_bucket):
     writer = to_bucket("blind", "-keep=0", key_id="writeonly")
     [saved] = wait_for_saves(writer, 1)
     assert s3.names("blind/") == [os.path.basename(saved)]
-    assert "saving regardless: GET s3://backups/blind/: AccessDenied" in writer.log_text()
+    assert has_logged(writer, "saving regardless: GET s3://backups/blind/: AccessDenied")
 
 
 def test_a_wrong_secret_is_reported(s3, to_bucket):

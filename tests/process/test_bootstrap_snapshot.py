@@ -8,7 +8,7 @@ from test_consul_snapshots import MANAGEMENT, SAMPLE, config_entry, sample_recor
 from test_releases import RELEASES
 
 from support.access import ask, run
-from support.agent import agent, wait_for
+from support.agent import agent, has_logged, wait_for
 from support.datacenter import voters
 from support.recovery import cluster_id, current_index
 from support.sealed import logs, sealed_datacenter
@@ -93,7 +93,7 @@ def test_an_interrupted_import_is_repeated_and_a_finished_one_is_not(agents, sav
     server.kill()
     marker.touch()  # a crash after the commit point
     server.start()
-    assert server.get("/v1/kv/new?raw").text == "2" and "ignoring bootstrap_snapshot" in server.log_text() and not marker.exists()
+    assert server.get("/v1/kv/new?raw").text == "2" and has_logged(server, "ignoring bootstrap_snapshot") and not marker.exists()
 
     server.kill()
     marker.touch()  # and one before it

@@ -7,7 +7,7 @@ from concurrent.futures import ThreadPoolExecutor
 import pytest
 
 from support.access import ROOT, ask, token_for
-from support.agent import BINARY, wait_for
+from support.agent import BINARY, has_logged, wait_for
 from support.config_entries import after, call, read, server_with_acls, write_entry
 
 UPSTREAMS = [{"DestinationName": "db", "LocalBindPort": 9191}]
@@ -195,7 +195,7 @@ def test_a_bootstrap_intention_that_cannot_be_written_holds_back_the_ca(agents):
     needs_http = {**DENY_ALL, "Sources": [{"Name": "*", "Permissions": [{"Action": "deny", "HTTP": {"PathPrefix": "/"}}]}]}
     agent = agents(config={"config_entries": {"bootstrap": [needs_http]}})
     wait_for(lambda: "the CA is not initialized until" in agent.log_text(), what="the error")
-    assert 'config_entries.bootstrap: failed to create service-intentions "db": ' in agent.log_text()
+    assert has_logged(agent, 'config_entries.bootstrap: failed to create service-intentions "db": ')
     assert not agent.get("/v1/connect/ca/roots").json()["Roots"]
     write_entry(agent, "service-defaults", "db", token=None, Protocol="http")
     wait_for(lambda: agent.get("/v1/connect/ca/roots").json()["Roots"], what="the CA")

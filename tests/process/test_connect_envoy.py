@@ -12,7 +12,7 @@ from concurrent import futures
 import grpc
 
 from support.access import DENY, ROOT, token_for
-from support.agent import BINARY, wait_for
+from support.agent import BINARY, has_logged, wait_for
 from support.certificates import authority
 from support.command import command
 from support.envoy_mesh import ENVOY, Web, fetch, grpc_ports, reaches, xds_agent
@@ -295,7 +295,7 @@ def test_checks_are_exposed_through_envoy_and_keep_passing_without_it(agents, en
     try:
         add_check("grpc", GRPC=f"{HOST}:{grpc_port}/web")
         passes("grpc", 0, grpc_port)
-        assert "No port is free" in agent.log_text()
+        assert has_logged(agent, "No port is free")
         api(agent, "PUT", "agent/check/deregister/http")
         passes("grpc", first, first)
         api(agent, "PUT", "agent/service/deregister/web-sidecar-proxy")

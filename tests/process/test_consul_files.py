@@ -8,6 +8,7 @@ import time
 
 import pytest
 
+from support.agent import has_logged
 from support.mesh_traffic import api
 from support.ports import free_port
 from support.registrations import TTL, change, deregister, expect_sidecar_links, file_of, populate, register, registered, without_defaults
@@ -113,7 +114,7 @@ def test_a_service_that_consul_rejected_does_not_return_without_its_checks(agent
         shutil.rmtree(agent.data_dir / folder)
     agent.start()
     assert not registered(agent)
-    assert "Consul rejected service web" in agent.log_text()
+    assert has_logged(agent, "Consul rejected service web")
 
 
 def test_a_node_id_may_have_white_space_around_it(agents, tmp_path):

@@ -9,7 +9,7 @@ import pytest
 
 from support import dns, mesh_proxy, peering
 from support import http2_client as h2
-from support.agent import agent, wait_for
+from support.agent import agent, has_logged, wait_for
 from support.certificates import authority
 from support.events import events
 from support.faulty_calls import METRICS, FaultyCalls, agent_series, series
@@ -55,7 +55,7 @@ def throwing(node, faults):
         with faults("throw " + rule):
             yield
         assert agent_series(node, "runtime_exceptions")[area] > before
-        assert f"{area}: unexpected exception std::out_of_range in " in node.log_text()
+        assert has_logged(node, f"{area}: unexpected exception std::out_of_range in ")
 
     return during
 

@@ -16,7 +16,7 @@ import grpc
 import pytest
 
 from support import http2_client as h2
-from support.agent import BINARY, agent, wait_for
+from support.agent import BINARY, agent, has_logged, wait_for
 from support.certificates import CA, certificate
 from support.http2_client import Http2Client, frame, request, request_headers
 from support.limits import counting, reached
@@ -83,7 +83,7 @@ def test_listeners_are_reported_and_stop_gracefully(agents, root, tmp_path):
     assert [call(f"127.0.0.1:{plain}"), call(f"unix://{path}"), call(f"127.0.0.1:{secure}", credentials(root))] == ["OK"] * 3
     assert call(f"127.0.0.1:{secure}") == "UNAVAILABLE"
     assert stat.S_IMODE(path.stat().st_mode) == 0o640
-    assert f"gRPC: {plain}, gRPC-TLS: {secure}," in node.log_text()
+    assert has_logged(node, f"gRPC: {plain}, gRPC-TLS: {secure},")
 
     shown = node.get("/v1/agent/self").json()
     assert (shown["xDS"]["Port"], shown["xDS"]["Ports"]) == (secure, {"Plaintext": plain, "TLS": secure})
@@ -186,13 +186,13 @@ def test_the_default_port_is_optional_and_no_way_around_client_certificates(agen
     first, second = (agents(**settings({"grpc_tls": None}, addresses={"grpc_tls": address}, **more)) for _ in range(2))
     assert [call(f"{address}:8503", credentials(root, each)) for each in (root.issue("client"), None)] == ["OK", "UNAVAILABLE"]
     assert first.get("/v1/agent/self").json()["Member"]["Tags"]["grpc_tls_port"] == "8503"
-    assert "ports.grpc_tls: not listening" in second.log_text()
+    assert has_logged(second, "ports.grpc_tls: not listening")
     shown = second.get("/v1/agent/self").json()
     assert "xDS" not in shown and "grpc_tls_port" not in shown["Member"]["Tags"] and shown["DebugConfig"]["GRPCTLSPort"] == -1
     assert second.put("/v1/agent/reload").status == 200
 
     named = agents(**settings({"grpc_tls": 8503}, addresses={"grpc_tls": address}, **more))
-    assert f"ports.grpc_tls: not listening: cannot listen on {address}:8503" in named.log_text()
+    assert has_logged(named, f"ports.grpc_tls: not listening: cannot listen on {address}:8503")
 
 
 def test_malformed_calls_get_a_status(node):

@@ -4,7 +4,7 @@ import pytest
 
 from support import dns
 from support.access import DENY, ROOT, ask, token_for
-from support.agent import wait_for
+from support.agent import has_logged, wait_for
 from support.datacenter import datacenter
 from support.ports import free_port
 from support.recovery import replace_in_place
@@ -125,7 +125,7 @@ def test_a_server_that_refetches_serves_nothing_from_its_empty_state(agents):
         return seen == truth
 
     wait_for(has_caught_up, 30, every=0, what="the refetch")
-    assert "does not vote until" in server.log_text()
+    assert has_logged(server, "does not vote until")
 
 
 def test_a_new_server_applies_the_default_policy_until_it_joins(agents):

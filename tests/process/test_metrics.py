@@ -10,7 +10,7 @@ import subprocess
 
 import pytest
 
-from support.agent import BINARY, wait_for
+from support.agent import BINARY, has_logged, wait_for
 from support.ports import free_port, ports_of_its_own
 
 NAMES = pathlib.Path(__file__).resolve().parents[1] / "data" / "metrics" / "names_in_use.txt"
@@ -220,7 +220,7 @@ def test_a_unix_socket_and_a_port_without_a_host(agents, statistics, tmp_path):
 
 def test_an_address_of_no_server_is_named(agents):
     agent = agents(config={"telemetry": {"statsd_address": "nowhere"}})
-    assert "telemetry.statsd_address: cannot send metrics: address nowhere: missing port in address" in agent.log_text()
+    assert has_logged(agent, "telemetry.statsd_address: cannot send metrics: address nowhere: missing port in address")
 
 
 def test_the_filter_may_be_loaded_anew(agents):

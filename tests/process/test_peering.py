@@ -11,7 +11,7 @@ import uuid
 
 from support import peering_wire as wire
 from support.access import DENY, ROOT, ask, run, token_for
-from support.agent import wait_for
+from support.agent import has_logged, wait_for
 from support.certificates import CA, certificate, openssl
 from support.limits import counting
 from support.peering import establish, export, generate_token, leader_of, peer, read, server, servers, wait_for_state
@@ -354,7 +354,7 @@ def test_a_secondary_datacenter_peers_but_not_with_its_primary(agents):
 def test_settings_that_turn_peering_off(agents):
     with socket.create_server(("127.0.0.1", free_port())) as taken:
         east = server(agents, "east", ports={"grpc_tls": taken.getsockname()[1]})
-    assert "ports.grpc_tls: not listening" in east.log_text()
+    assert has_logged(east, "ports.grpc_tls: not listening")
     assert "ports.grpc_tls" in east.request("POST", "/v1/peering/token", {"PeerName": "west"}).text
 
     # The dialer needs no listener. A port without a certificate is not offered to Envoy.

@@ -7,7 +7,7 @@ import pytest
 
 from support import peering
 from support.access import DENY, ROOT, ask, run, token_for
-from support.agent import BINARY, agent, wait_for
+from support.agent import BINARY, agent, has_logged, wait_for
 from support.config_entries import after, call, read
 from support.dns import SERVFAIL, SRV, resolve
 from support.events import events
@@ -243,7 +243,7 @@ def test_imports_age_while_the_peer_is_down_and_go_with_the_peering(agents):
     assert resolve(east.ports["dns"], "new.service.west.peer.consul").code == SERVFAIL
     assert "x-troupe-peer-age" not in east.get("/v1/" + paths[0]).headers
     assert "peering west: active -> failing" in run(east, "timeline", "-kind=peering").stdout
-    assert "timeline: peering west: active -> failing" in east.log_text()
+    assert has_logged(east, "timeline: peering west: active -> failing")
 
     west.start()
     wait_for(lambda: all(age(path) == -1 for path in paths), seconds=60, every=0.1, what="current imports")

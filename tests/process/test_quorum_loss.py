@@ -7,7 +7,7 @@ import pytest
 
 from support import runbook
 from support.access import ROOT
-from support.agent import wait_for
+from support.agent import has_logged, wait_for
 from support.command import command
 from support.datacenter import voters
 from support.recovery import cluster_id, read_keys, restored, three_servers, wait_for_keys, wait_until_healthy, write_keys
@@ -135,7 +135,7 @@ def test_a_survivor_logs_the_outage_and_shows_no_lag(agents, role):
             server.kill()
     wait_for(lambda: "[WARN]  raft: no cluster leader for" in survivor.log_text()[logged:], seconds=60, what="the warning")
     if role == "leader":
-        assert "[WARN]  raft: lost leadership" in survivor.log_text()
+        assert has_logged(survivor, "[WARN]  raft: lost leadership")
     rows = command(survivor, "operator", "raft", "list-peers", "-stale").stdout.splitlines()[1:]
     assert [row.split()[-1] for row in rows] == ["-"] * 3
 

@@ -11,7 +11,7 @@ import time
 import pytest
 
 from support.problems import problem, without
-from support.agent import BINARY, wait_for
+from support.agent import BINARY, has_logged, wait_for
 
 
 class configured:
@@ -134,7 +134,7 @@ def test_a_bad_configuration_leaves_everything_as_it_is_and_says_why(start, bad,
     done = subprocess.run([BINARY, "reload", f"-http-addr=127.0.0.1:{node.agent.port}"], timeout=20,
                           stdout=subprocess.PIPE, stderr=subprocess.PIPE, text=True)
     assert done.returncode == 1 and done.stderr.startswith("Error reloading: ") and why in done.stderr
-    assert "agent: failed to reload the configuration: " in node.agent.log_text()
+    assert has_logged(node.agent, "agent: failed to reload the configuration: ")
     services = node.services()
     assert set(services) == {"web"} and services["web"]["Port"] == 80
     node.file.write_text('service { name = "web" port = 91 }')

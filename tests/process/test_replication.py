@@ -7,7 +7,7 @@ import pytest
 
 from support import runbook
 from support.access import ROOT, ask, made, run
-from support.agent import wait_for
+from support.agent import has_logged, wait_for
 from support.replication import METRICS, gauge, keys, rebuild, replicators, wait_for_state
 from support.sanitizers import LONG_DEADLINE
 from support.sites import site, wan_address
@@ -66,7 +66,7 @@ def test_drift_is_repaired_shadowed_keys_are_reported_and_lag_grows_in_a_partiti
     wait_for(lambda: replicators(secondary)["kv"].get("ShadowedKeys") == 1, seconds=90, every=0.1, what="a comparison")
     assert secondary.get("/v1/kv/config/deleted?raw").text == "1"
     assert secondary.get("/v1/kv/config/imported?raw").text == "own"
-    assert 'such as "config/imported"' in secondary.log_text() and gauge(secondary, "kv_replication_shadowed") == 1
+    assert has_logged(secondary, 'such as "config/imported"') and gauge(secondary, "kv_replication_shadowed") == 1
     status = run(secondary, "operator replication status")
     assert status.returncode == 0 and "keys not replicated because dc2 wrote its own: 1" in status.stdout
     assert gauge(secondary, "leader_replication_config_entries_status") == 1
@@ -117,7 +117,7 @@ def test_acl_changes_cost_only_their_difference_and_a_lost_token_removes_nothing
     assert "hidden" in rows["config-entries"]["LastErrorMessage"] and "acl:write" in rows["acl"]["LastErrorMessage"]
     assert "web" in resolvers(secondary) and gauge(secondary, "leader_replication_acl_policies_status") == 0
     status = run(secondary, "operator replication status")
-    assert status.returncode == 2 and "lacks permission" in status.stdout and "lacks permission" in secondary.log_text()
+    assert status.returncode == 2 and "lacks permission" in status.stdout and has_logged(secondary, "lacks permission")
 
 
 def test_a_rebuilt_source_cannot_push_its_emptiness(agents):

@@ -4,7 +4,7 @@ import pytest
 
 from support import runbook
 from support.access import ROOT, ask, made, run
-from support.agent import wait_for
+from support.agent import has_logged, wait_for
 from support.replication import METRICS, gauge, keys, rebuild, replicators, wait_for_state
 from support.sites import site, wan_address
 
@@ -64,7 +64,7 @@ class Federation:
         self.step("Start new servers", 1)
         wait_for_state(self.secondary, "stopped")
         assert "dc1 was rebuilt: its cluster ID changed" in self.step("Start new servers", 2)
-        assert "operator replication resume -source=dc1" in self.secondary.log_text()
+        assert has_logged(self.secondary, "operator replication resume -source=dc1")
         assert gauge(self.secondary, "leader_replication_kv_stopped") == 1
 
     def wait_for_removals(self, **expected):
@@ -125,5 +125,5 @@ def test_without_a_snapshot(federation):
     federation.step("Copy the replicas back")
     assert "resuming changes the trust domain" in federation.step("Without a snapshot", 2)
     federation.verify("old")
-    assert f"the trust domain changed from {domain}" in secondary.log_text()
+    assert has_logged(secondary, f"the trust domain changed from {domain}")
     assert ask(secondary, "GET", "/v1/acl/token/self", federation.user["SecretID"]).status == 403

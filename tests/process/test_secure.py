@@ -10,7 +10,7 @@ import time
 
 import pytest
 
-from support.agent import wait_for
+from support.agent import has_logged, wait_for
 from support.certificates import authority
 from support.outside import jwks, outside
 from support.ports import free_port
@@ -223,7 +223,7 @@ def test_a_clients_configuration_comes_by_a_token_that_somebody_else_signed(agen
     joined = client(wait=True, file=tmp_path / "token")
     assert {"DNS:app.example", "IP Address:10.1.2.3"} <= names_shown(joined)
     assert joined.put("/v1/kv/a", "1").text.strip() == "true"
-    assert "Gossip Encryption: true" in joined.log_text()
+    assert has_logged(joined, "Gossip Encryption: true")
     says(client(by="strange"), "no known key successfully validated the token signature")
     says(client(sub="n3"), "the token's claims do not satisfy auto_config.authorization")
     says(client(aud="dc2"), "aud claim does not match")

@@ -8,7 +8,7 @@ import threading
 
 import pytest
 
-from support.agent import BINARY, wait_for
+from support.agent import BINARY, has_logged, wait_for
 from support.sanitizers import SANITIZER_OPTIONS
 from support.sites import site, wan_address
 
@@ -148,7 +148,7 @@ def test_a_root_of_ones_own_with_a_certificate_s_name_as_it_was_written(agents, 
 def test_settings_that_cannot_be_used_are_named_and_leave_an_authority(agents, wrong):
     agent = agents(config={"connect": {"ca_config": wrong}})
     wait_for(lambda: agent.get("/v1/connect/ca/roots").json()["Roots"], what="the authority")
-    assert "connect.ca_config" in agent.log_text()
+    assert has_logged(agent, "connect.ca_config")
 
 
 @pytest.mark.safety

@@ -6,7 +6,7 @@ import time
 
 import pytest
 
-from support.agent import wait_for
+from support.agent import has_logged, wait_for
 from support.ports import free_port
 from support.sealing import IS_WANTED
 
@@ -61,10 +61,10 @@ def test_an_agent_is_ready_once_it_has_joined(agents, manager, managed):
     server = agents(config={"ports": {"http": free_port(), "dns": -1, "server": free_port(), "serf_lan": port,
                                       "serf_wan": -1}}, wait=False)
     assert manager() == "READY=1"
-    assert "Join cluster completed" in client.log_text()
+    assert has_logged(client, "Join cluster completed")
     server.close()
 
 
 def test_a_manager_that_is_gone_does_not_keep_an_agent_from_its_work(agents, tmp_path):
     agent = agents(environment={"NOTIFY_SOCKET": str(tmp_path / "nobody")})
-    assert "failed to notify systemd of READY=1: No such file or directory" in agent.log_text()
+    assert has_logged(agent, "failed to notify systemd of READY=1: No such file or directory")

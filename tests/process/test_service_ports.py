@@ -6,7 +6,7 @@ import urllib.request
 import pytest
 
 from support import peering
-from support.agent import agent, wait_for
+from support.agent import agent, has_logged, wait_for
 from support.mesh_traffic import api
 
 PORTS = [{"Name": "adm", "Port": 82, "Default": False}, {"Name": "http", "Port": 81, "Default": True}]
@@ -68,7 +68,7 @@ def test_an_agent_and_its_sidecar_use_the_default(server):
 
 def test_what_earlier_releases_served_is_still_served(server):
     assert wait_for(lambda: api(server, "GET", "catalog/service/unmarked"))[0]["ServicePort"] == 83
-    assert "Invalid Ports" in server.log_text()
+    assert has_logged(server, "Invalid Ports")
     api(server, "PUT", "catalog/register", external("both", Port=80))
     assert api(server, "GET", "catalog/service/both")[0]["ServicePort"] == 80
 

@@ -7,7 +7,7 @@ from concurrent.futures import ThreadPoolExecutor
 import pytest
 
 from support.access import DENY, ROOT, ask, made, token_for
-from support.agent import wait_for
+from support.agent import has_logged, wait_for
 
 pytestmark = pytest.mark.safety
 
@@ -84,7 +84,7 @@ def test_a_service_token_suffices_without_an_agent_token(server, start_client, t
     change("check/fail/sealed", 0)
     change("check/deregister/sealed", 1)
     change("service/deregister/web", 0)
-    assert "Node info update blocked by ACLs" in client.log_text()
+    assert has_logged(client, "Node info update blocked by ACLs")
     assert "Service registration blocked" not in client.log_text()
     assert web not in client.log_text()
 

@@ -14,7 +14,7 @@ import subprocess
 import pytest
 
 from support.access import DENY, ROOT, ask, made, run
-from support.agent import BINARY, wait_for
+from support.agent import BINARY, has_logged, wait_for
 from support.mesh_traffic import HOST, Mesh, api, dial, echoes, intentions, opened, refused, served_by, steady_traffic, wait_for_ca
 from support.ports import free_port
 from support.sidecar_hosts import hosts_of, is_host, kill_hosts
@@ -97,7 +97,7 @@ def test_a_restarted_agent_adopts_the_process(mesh, agents, tmp_path):
         os.kill(pid, signal.SIGHUP)
     assert before == {pid} and os.getsid(pid) == pid
     assert [each.resolve().name for each in pathlib.Path(f"/proc/{pid}/fd").iterdir() if each.is_file()] == ["stderr"]
-    assert "proxy back-sidecar-proxy: the public listener listens on" in agent.log_text()
+    assert has_logged(agent, "proxy back-sidecar-proxy: the public listener listens on")
 
 
 @pytest.mark.safety
@@ -136,7 +136,7 @@ def test_a_crashed_or_hung_process_is_replaced_from_a_deleted_executable(mesh, a
         os.kill(pid, how)
         wait_for(lambda pid=pid: not os.path.exists(f"/proc/{pid}"), 60, every=0.1, what="its end, without a zombie")
         served_by(port, back)
-    assert metric(agent, "host_failures") == 2 and "the sidecar host does not respond" in agent.log_text()
+    assert metric(agent, "host_failures") == 2 and has_logged(agent, "the sidecar host does not respond")
     assert agent.log_text().count("last words") == 2
 
 
@@ -205,7 +205,7 @@ def test_a_node_boots_without_servers_and_keeps_its_denies(mesh, agents):
     wait_for(lambda: not is_closed(other))
     refused(other, back)
     assert is_closed(revoked.public) and is_closed(damaged.public)
-    assert f"{file}: it is damaged" in client.log_text()
+    assert has_logged(client, f"{file}: it is damaged")
 
     (old,) = hosts_of(client.data_dir)
     with steady_traffic(port):

@@ -7,7 +7,7 @@ import subprocess
 
 import pytest
 
-from support.agent import BINARY, wait_for
+from support.agent import BINARY, has_logged, wait_for
 from support.certificates import CA, certificate
 from support.ports import free_port
 
@@ -76,7 +76,7 @@ def test_a_taken_grpc_port_and_definitions_over_the_limits(agents):
     (row,) = wait_for(lambda: server.get("/v1/health/service/tagged?passing").json(), 30)
     assert row["Service"]["Tags"] == TAGS
     for warning in ("ports.grpc: not listening", "at most 2048 tags", '"huge" is too large for the catalog'):
-        assert warning in client.log_text()
+        assert has_logged(client, warning)
     assert "Check is now critical: check=own" not in client.log_text()
     assert client.put("/v1/agent/reload").headers["x-troupe-restart-required"] == "ports.grpc"
     external = {"Node": "n3", "Address": "127.0.0.1", "Service": {"Service": "new", "Tags": TAGS}}

@@ -11,7 +11,7 @@ import pytest
 from process.test_external_checks import CHECKS, register
 from support import dns
 from support.access import DENY, ask, made, run, token_for
-from support.agent import wait_for
+from support.agent import has_logged, wait_for
 from support.faulty_calls import METRICS
 from support.mesh_traffic import api, wait_for_ca
 from support.ports import free_port
@@ -25,7 +25,7 @@ def test_a_failed_reload_is_listed_logged_and_counted_until_one_succeeds(agents,
     (tmp_path / "typo.hcl").write_text("service {")
     agent.process.send_signal(signal.SIGHUP)
     found = problem(agent, "reload", Severity="warning", Node="n1")
-    assert f"agent: reload: {found['Title']}. {found['Detail']}. {found['NextStep']}" in agent.log_text()
+    assert has_logged(agent, f"agent: reload: {found['Title']}. {found['Detail']}. {found['NextStep']}")
     reader = token_for(agent, 'node_prefix "" { policy = "read" } agent_prefix "" { policy = "read" }')["SecretID"]
     assert 'conditions{kind="reload",severity="warning"} 1' in ask(agent, "GET", "/v1/agent/metrics?format=prometheus", reader).text
     exactly(agent, "hidden", token=reader)

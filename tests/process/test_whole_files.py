@@ -6,7 +6,7 @@ import subprocess
 
 import pytest
 
-from support.agent import BINARY, wait_for
+from support.agent import BINARY, has_logged, wait_for
 from support.agent import agent as start_agent
 
 TOKEN = "11111111-2222-4333-8444-555555555555"
@@ -159,8 +159,8 @@ def test_the_agent_appends_lists_and_warns_of_replaced_values(agents, tmp_path):
     file.write_text('services = [{ name = "a" port = 1\nport = 2 }]\nservices = [{ name = "b" port = 3 }, { name = "b" port = 4 }]')
     agent = agents("-config-file", str(file))
     assert {name: each["Port"] for name, each in agent.get("/v1/agent/services").json().items()} == {"a": 2, "b": 4}
-    assert f'{file}: line 2: "port" is already set in line 1' in agent.log_text()
-    assert "service b is defined more than once" in agent.log_text()
+    assert has_logged(agent, f'{file}: line 2: "port" is already set in line 1')
+    assert has_logged(agent, "service b is defined more than once")
 
 
 @pytest.mark.parametrize(

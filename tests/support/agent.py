@@ -38,6 +38,11 @@ def wait_for(condition, seconds=10.0, every=0.02, what="the condition"):
         time.sleep(max(every, min(waited / 20, 5 * every)))  # polls cost CPU, so a long wait makes fewer
 
 
+def has_logged(program, text):
+    """Waits for it: a line may follow the event that a test has seen, and another thread writes it."""
+    return wait_for(lambda: text in program.log_text(), what=f"{text!r} in the log")
+
+
 def pause(process):
     """Returns once every thread has stopped. Until the kernel has scheduled one to take the signal, the others keep serving."""
     process.send_signal(signal.SIGSTOP)
@@ -87,10 +92,17 @@ class agent:
 
     def start(self, wait=True):
         self.log = open(self.home / "log", "ab")
+        begin = self.log.tell()
         self.process = subprocess.Popen(self.command, stdout=self.log, stderr=self.log, env=self.environment)
         self.process.stop_signal = STOP_SIGNAL
         if wait:
             self.wait_for_leader()
+            wait_for(lambda: self.has_logged_its_start(begin), what="the end of the startup messages")
+
+    def has_logged_its_start(self, begin):
+        """The API serves before the banner and the warnings are written. A higher log level hides the line after them."""
+        text = (self.home / "log").read_bytes()[begin:]
+        return b"agent running!" in text or b"[INFO]" not in text
 
     def wait_for_leader(self):
         wait_for(self.has_leader, what="a leader")

@@ -7,7 +7,7 @@ import signal
 
 import pytest
 
-from support.agent import BINARY
+from support.agent import BINARY, has_logged
 from support.ports import free_port
 from support.registrations import TTL, change, expect_sidecar_links, populate, register, registered
 from under_consul.cluster import CONSUL, GOSSIP_KEY, TIMEOUT, eventually
@@ -99,11 +99,11 @@ def test_what_consul_lacks_neither_stops_it_nor_passes_for_healthy(clusters):
     assert set(found) == {"body", "tls"}
     assert found["body"]["Status"] == "critical" and "ExpectedBodyPattern" in found["body"]["Output"]
     assert "TCPUseTLS" in found["tls"]["Notes"]
-    assert "SetTags" in host.log_text()
-    assert "Failed decoding service file" in host.log_text()
+    assert has_logged(host, "SetTags")
+    assert has_logged(host, "Failed decoding service file")
     host.run(BINARY)
     assert registered(host) == before
-    assert "Consul rejected service guarded" in host.log_text()
+    assert has_logged(host, "Consul rejected service guarded")
 
 
 def test_after_a_restart_of_consul(clusters):
