@@ -60,7 +60,9 @@ class authority_follower final : public replicator {
   }
 
   void request_intermediate(const std::string& trust_domain, bool has_followed) {
-    auto own = m::certificates::make_leaf_request();
+    // A Consul primary copies the subject, and an issuer must have one.
+    auto own = m::certificates::make_leaf_request(
+        {}, {}, {}, {}, "sec-" + std::to_string(needs().unix_now_ns()) + ".consul.ca");
     if (!own)
       return fail(own.error());
     auto request = with_token<m::CaSignAuthority>(needs().source);

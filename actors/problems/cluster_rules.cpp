@@ -148,7 +148,8 @@ problem_set feature_level_problems(const m::RaftStatus& own) {
 }
 
 problem_set datacenter_problems(const std::string& name, const m::result<m::RaftStatus>& probe) {
-  if (probe && !probe->leader_id().empty())
+  // Consul's servers report only the address.
+  if (probe && !(probe->leader_id().empty() && probe->leader_address().empty()))
     return {};
   return {make_problem(
       {.kind = "datacenter",

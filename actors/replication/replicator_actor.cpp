@@ -9,6 +9,7 @@
 
 #include "actors/acl/requests.hpp"
 #include "actors/replication/requests.hpp"
+#include "actors/rpc/consul/exchange.hpp"
 #include "actors/rpc/writes.hpp"
 #include "actors/runtime/freshness.hpp"
 #include "actors/runtime/query_time.hpp"
@@ -330,7 +331,7 @@ void replicator::on_checked(std::uint64_t source_id, std::uint64_t followed_id) 
     if (!was_stopped || stop_logged_at_ + log_repeat_interval <= now()) {
       stop_logged_at_ = now();
       log::error(
-          "replication: {} is stopped: {}. Restore its data, then run \"troupe operator "
+          "replication: {} is stopped: {}. Once it has its data, run \"troupe operator "
           "replication resume -source={}\"",
           label(), stop_reason(), needs_.source);
     }
@@ -343,6 +344,8 @@ void replicator::on_checked(std::uint64_t source_id, std::uint64_t followed_id) 
 }
 
 std::string replicator::stop_reason() const {
+  if (followed_id_ == consul::consul_cluster_id || source_id_ == consul::consul_cluster_id)
+    return fmt::format("the servers of {} have switched between Consul and troupe", needs_.source);
   return fmt::format("{} was rebuilt: its cluster ID changed from {} to {}", needs_.source,
                      m::cluster_id_text(followed_id_), m::cluster_id_text(source_id_));
 }

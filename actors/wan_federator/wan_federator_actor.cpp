@@ -1,5 +1,6 @@
 #include "actors/wan_federator/wan_federator_actor.hpp"
 
+#include <algorithm>
 #include <future>
 #include <optional>
 #include <utility>
@@ -12,6 +13,7 @@
 #include "actors/runtime/own_request.hpp"
 #include "actors/runtime/spawn_metered.hpp"
 #include "actors/telemetry/log.hpp"
+#include "messages/cluster/consul_member.hpp"
 #include "messages/cluster/server_tags.hpp"
 
 namespace troupe::actors::wan {
@@ -92,7 +94,26 @@ class wan_federator_state {
       needs_.tell_links(servers);
     if (const auto missing = missing_in_wan(seen_); !missing.empty() && !joining_)
       bring(missing);
+    if (needs_.serves_consul)
+      announce_to_consul();
     looked();
+  }
+
+  // A Consul server whose ping fails on its connection to this server's predecessor takes the
+  // datacenter for offline, until a member changes. It pings within three minutes.
+  void announce_to_consul() {
+    constexpr std::chrono::nanoseconds duration = std::chrono::minutes{5};
+    const auto count =
+        std::to_string(std::min(self_->clock().now() - started_, duration) / look_interval);
+    for (const auto& member : seen_.wan.members()) {
+      if (member.name() != needs_.node + "." + needs_.datacenter ||
+          member.status() != m::Member::ALIVE || m::tag_of(member, m::serves_consul_tag) == count)
+        continue;
+      m::SetTags request;
+      *request.mutable_tags() = member.tags();
+      (*request.mutable_tags())[m::serves_consul_tag] = count;
+      caf::anon_send(needs_.wan, std::move(request));
+    }
   }
 
   void remember(federation& known) {

@@ -26,6 +26,7 @@ using wan_federator_actor = caf::typed_actor<
 struct wan_federator_needs {
   std::string datacenter;
   std::string node;  // this one's name in the LAN pool
+  bool serves_consul = false;
   gossip_member_actor lan;
   gossip_member_actor wan;
   std::function<void(const m::KnownServers&)> tell_links;

@@ -133,12 +133,17 @@ std::string serial_text(std::uint64_t number) {
 result<leaf_request> make_leaf_request(const std::string& kept_key,
                                        const std::vector<std::string>& names,
                                        const std::string& uri,
-                                       const std::vector<std::string>& addresses) {
+                                       const std::vector<std::string>& addresses,
+                                       const std::string& common_name) {
   ERR_clear_error();
   const auto key = kept_key.empty() ? key_ptr(EVP_EC_gen("P-256")) : read_key(kept_key);
   const request_ptr asked(X509_REQ_new());
   if (key == nullptr || asked == nullptr || X509_REQ_set_pubkey(asked.get(), key.get()) != 1 ||
       !request_names(asked.get(), {uri, names, addresses}) ||
+      (!common_name.empty() &&
+       X509_NAME_add_entry_by_NID(
+           X509_REQ_get_subject_name(asked.get()), NID_commonName, MBSTRING_UTF8,
+           reinterpret_cast<const unsigned char*>(common_name.c_str()), -1, -1, 0) != 1) ||
       X509_REQ_sign(asked.get(), key.get(), EVP_sha256()) <= 0)
     return openssl_failure("creating a CSR");
   auto pem = key_pem(key.get());

@@ -15,11 +15,12 @@ struct leaf_request {
   std::string request;  // PKCS#10, DER
 };
 // `kept_key`: PEM; empty: a new one. `names`: the DNS names that an ingress gateway asks for.
-// Only Consul's servers read `uri` and `addresses`.
+// Only Consul's servers read the rest.
 result<leaf_request> make_leaf_request(const std::string& kept_key = {},
                                        const std::vector<std::string>& names = {},
                                        const std::string& uri = {},
-                                       const std::vector<std::string>& addresses = {});
+                                       const std::vector<std::string>& addresses = {},
+                                       const std::string& common_name = {});
 
 // The DNS names that a CSR asks for. None unless it is an ingress gateway's: see ingress_names.hpp.
 std::vector<std::string> ingress_names_of(const std::string& request);

@@ -87,8 +87,10 @@ def test_the_calls_and_results_are_as_recorded(tmp_path):
 
 
 def test_the_recording_has_every_method_of_the_link():
-    used = {name for file in LINK.rglob("*.cpp") for name in re.findall(r'"([A-Z][A-Za-z]+\.[A-Z][A-Za-z]+)"', file.read_text())}
-    used.discard("ConfigEntry.ListAll")  # only replication between servers reads all kinds
+    # test_wan_protocol.py has the calls between servers.
+    files = [each for each in LINK.rglob("*.cpp") if each.parent.name != "inbound" and each.name != "replication.cpp"]
+    used = {name for file in files for name in re.findall(r'"([A-Z][A-Za-z]+\.[A-Z][A-Za-z]+)"', file.read_text())}
+    used -= {"ConfigEntry.ListAll", "ACL.PolicyBatchRead", "PreparedQuery.ExecuteRemote"}
     assert used and not used - {each.method for each in Replay().exchanges}
 
 

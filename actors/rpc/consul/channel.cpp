@@ -10,6 +10,7 @@
 
 #include "actors/rpc/consul/connection.hpp"
 #include "actors/rpc/consul/dial.hpp"
+#include "actors/rpc/consul/inbound/inbound_channel.hpp"
 #include "actors/rpc/consul/server_standing.hpp"
 #include "actors/rpc/consul/transfers.hpp"
 #include "actors/rpc/request_type.hpp"
@@ -386,10 +387,17 @@ class consul_protocol final : public link::foreign_protocol {
   std::unique_ptr<link::link_channel> open(
       io_thread& home, const link::peer_link_needs& needs,
       std::unique_ptr<net::byte_stream> stream) const override {
+    auto agent = agent_;
+    agent.datacenter = needs.server.datacenter();
     auto state = std::make_shared<translator>(
-        home, agent_, transfer_server{needs.plan(), uses_tls_}, needs.has_troupe_server);
+        home, std::move(agent), transfer_server{needs.plan(), uses_tls_}, needs.has_troupe_server);
     state->start(std::move(stream));
     return std::make_unique<consul_channel>(std::move(state));
+  }
+
+  std::unique_ptr<link::link_channel> accept(
+      io_thread& home, std::unique_ptr<net::byte_stream> stream) const override {
+    return make_inbound_channel(home, std::move(stream));
   }
 
  private:

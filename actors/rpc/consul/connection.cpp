@@ -3,10 +3,6 @@
 #include <utility>
 #include <vector>
 
-#include <boost/asio/post.hpp>
-#include <boost/asio/write.hpp>
-
-#include "actors/runtime/isolation.hpp"
 #include "actors/runtime/outside.hpp"
 #include "messages/msgpack_token.hpp"
 
@@ -24,22 +20,6 @@ constexpr std::size_t open_calls_max = 16'384;
 void connection::start(handlers given) {
   handlers_ = std::move(given);
   read();
-}
-
-void connection::close() {
-  stream_.close();
-}
-
-void connection::end(const m::failure& why) {
-  if (!stream_.is_open())
-    return;
-  close();
-  handlers_.on_end(why);
-}
-
-void connection::ping() {
-  session_.ping();
-  flush();
 }
 
 bool connection::is_full() const {
@@ -73,7 +53,7 @@ std::uint64_t connection::call(exchange::call request, std::chrono::nanoseconds 
     set(request.arguments, "MinQueryIndex", request.min_index);
     set(request.arguments, "MaxQueryTime", wait.count());
   }
-  session_.call(id, encode_call(request.method, request.arguments));
+  session().call(id, encode_call(request.method, request.arguments));
   flush();
   return caller;
 }
@@ -89,7 +69,7 @@ void connection::abandon(std::uint64_t caller) {
 void connection::on_response(std::uint64_t id, call_result response) {
   const auto ended = std::move(calls_.extract(id).mapped());
   shared_.erase(ended.shared_as);
-  if (ended.watched_index != 0 && response && stream_.is_open() && steady_now() < ended.due) {
+  if (ended.watched_index != 0 && response && is_open() && steady_now() < ended.due) {
     if (const auto index = m::read_msgpack_token(find_member(*response, "Index"));
         index && index->bits == ended.watched_index)
       handlers_.on_interrupted();
@@ -98,52 +78,16 @@ void connection::on_response(std::uint64_t id, call_result response) {
     --abandoned_;
   const auto shared = std::make_shared<const call_result>(std::move(response));
   for (const auto& [caller, then] : ended.callers) {
-    if (call_of_.erase(caller) > 0 && stream_.is_open())
+    if (call_of_.erase(caller) > 0 && is_open())
       then(shared, caller == id && !ended.is_shortened);
   }
 }
 
-void connection::read() {
-  stream_.wait_to_read([this, alive = shared_from_this()](const boost::system::error_code& why) {
-    if (why || !stream_.is_open())
-      return end({m::errc::maybe_done, "EOF"});
-    thread_local std::vector<char> buffer(std::size_t{64} << 10);
-    const auto step = stream_.read(buffer);
-    if (step.what == net::byte_stream::outcome::ended)
-      return end({m::errc::maybe_done, "EOF"});
-    rpc_session::events events;
-    const auto received = session_.receive({buffer.data(), step.bytes}, events);
-    const bool is_handled = completes(fault_area::rpc, "a Consul connection", [&] {
-      for (auto& [id, response] : events.responses)
-        on_response(id, std::move(response));
-      if (stream_.is_open())
-        handlers_.on_received(events.has_pong);
-    });
-    if (!received || !is_handled)
-      return end(received ? internal_error() : received.error());
-    flush();
-    if (stream_.is_open())
-      read();
-  });
-}
-
-// The calls of one turn of the event loop share a write.
-void connection::flush() {
-  if (std::exchange(is_writing_, true))
-    return;
-  boost::asio::post(stream_.get_executor(), [this, alive = shared_from_this()] {
-    session_.take_output().swap(writing_);
-    is_writing_ = !writing_.empty();
-    if (!is_writing_)
-      return;
-    boost::asio::async_write(stream_, boost::asio::buffer(writing_),
-                             [this, alive](const boost::system::error_code& why, std::size_t) {
-                               if (why)
-                                 return end({m::errc::maybe_done, "EOF"});
-                               is_writing_ = false;
-                               flush();
-                             });
-  });
+void connection::on_events(rpc_session::events& events) {
+  for (auto& [id, response] : events.responses)
+    on_response(id, std::move(response));
+  if (is_open())
+    handlers_.on_received(events.has_pong);
 }
 
 }  // namespace troupe::actors::consul

@@ -1,4 +1,4 @@
-// Runs an rpc_session on a socket.
+// The calls on one connection to a Consul server.
 //
 // A blocking query cannot be canceled at a Consul server. So equal ones share a call, which also
 // serves the next caller after one has left.
@@ -11,12 +11,12 @@
 #include <string>
 #include <unordered_map>
 
-#include "actors/net/async_stream.hpp"
 #include "actors/rpc/consul/exchange.hpp"
+#include "actors/rpc/consul/session_socket.hpp"
 
 namespace troupe::actors::consul {
 
-class connection : public std::enable_shared_from_this<connection> {
+class connection : public session_socket {
  public:
   // `is_full_wait`: the call was made for this caller, with all of its wait.
   using response_handler =
@@ -29,12 +29,10 @@ class connection : public std::enable_shared_from_this<connection> {
   };
 
   connection(boost::asio::io_context& io, std::unique_ptr<net::byte_stream> stream)
-      : stream_(io, std::move(stream)) {}
+      : session_socket(io, std::move(stream), rpc_session()) {}
 
   void start(handlers given);
-  // Calls no handler from now on.
-  void close();
-  void ping();
+
   // Returns a number for abandon(). Never calls `then` at once.
   std::uint64_t call(exchange::call request, std::chrono::nanoseconds wait, response_handler then);
   void abandon(std::uint64_t caller);
@@ -49,21 +47,16 @@ class connection : public std::enable_shared_from_this<connection> {
     std::map<std::uint64_t, response_handler> callers;  // the first had the call's ID
   };
 
-  void read();
+  void on_events(rpc_session::events& events) override;
+  void on_end(const m::failure& why) override { handlers_.on_end(why); }
   void on_response(std::uint64_t id, call_result response);
-  void flush();
-  void end(const m::failure& why);
 
-  net::async_stream stream_;
   handlers handlers_;
-  rpc_session session_;
   std::unordered_map<std::uint64_t, open_call> calls_;
   std::unordered_map<std::string, std::uint64_t> shared_;
   std::unordered_map<std::uint64_t, std::uint64_t> call_of_;  // by caller
   std::uint64_t last_number_ = 0;
   std::size_t abandoned_ = 0;
-  std::string writing_;
-  bool is_writing_ = false;
 };
 
 }  // namespace troupe::actors::consul

@@ -3,12 +3,12 @@
 
 #include <functional>
 
+#include "actors/rpc/transport/consul_peers.hpp"
 #include "actors/rpc/transport/handshake.hpp"
 
 namespace troupe::actors::consul {
 
-// A connection's first byte. With TLS, another one follows inside, except for auto_encrypt.
-enum class connection_type : char { tls = 3, yamux = 4, snapshot = 5, auto_encrypt = 7 };
+using connection_type = link::consul_connection_type;
 
 // As link::dial(). `uses_tls` describes plan.make_stream. A yamux connection is returned once the
 // server has responded to a ping, and so has accepted this agent's certificate.

@@ -81,7 +81,8 @@ const std::string& exchange::datacenter() const {
 }
 
 const std::string& exchange::token() const {
-  return context_->this_node() ? context_->agent_token() : context_->token();
+  return context_->this_node() || context_->has_other_node() ? context_->agent_token()
+                                                             : context_->token();
 }
 
 // -- calls ------------------------------------------------------------------------------

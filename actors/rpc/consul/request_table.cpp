@@ -78,7 +78,7 @@ const request_table& consul_requests() {
     request_table made;
     for (const auto add :
          {add_acl_rows, add_catalog_rows, add_certificate_rows, add_kv_rows, add_mesh_rows,
-          add_operator_rows, add_overview_rows, add_prepared_query_rows})
+          add_operator_rows, add_overview_rows, add_prepared_query_rows, add_replication_rows})
       add(made);
     return made;
   }();

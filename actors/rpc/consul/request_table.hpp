@@ -4,6 +4,7 @@
 // `key=Key` also copies that field to exchange::arguments().
 #pragma once
 
+#include <array>
 #include <functional>
 #include <map>
 #include <string>
@@ -29,10 +30,22 @@ field_names parse_field_names(const Descriptor& type, std::string_view list);
 
 messages::failure unsupported(std::string_view what);
 
+// In the order of KvWrite::Verb and KeyringRequest::Operation.
+inline constexpr std::array kv_verbs{"set",         "cas",  "delete", "delete-cas",
+                                     "delete-tree", "lock", "unlock"};
+inline constexpr std::array keyring_operations{"list", "install", "use", "remove"};
+
 struct request_row {
   field_names fields;
   std::function<void(exchange&, const Message& request, Message& response)> translate;
 };
+
+// Decides about a set field that Consul's struct lacks. Without one, it is refused.
+enum class extra_field : std::uint8_t { keep, drop };
+using extra_field_policy = std::function<extra_field(const FieldDescriptor&)>;
+
+// Go's binary form of a time.
+std::string go_time_bytes(std::int64_t unix_ns);
 
 class request_table {
  public:
@@ -67,15 +80,16 @@ class request_table {
   messages::result<const request_row*> find(const Descriptor& type) const;
 
   // The reverse of fill_row(). Internal fields are left out.
-  messages::result<value> encode(const Message& from) const;
-  messages::result<value> encode(const Message& from, const FieldDescriptor& field) const;
+  messages::result<value> encode(const Message& from, const extra_field_policy& extras = {}) const;
+  messages::result<value> encode(const Message& from, const FieldDescriptor& field,
+                                 const extra_field_policy& extras = {}) const;
 
  private:
   void add_query(const Descriptor& type, std::string_view fields, std::string_view method,
                  std::string_view results);
   void add_fields(const Descriptor& type, std::string_view json_names);
-  messages::result<value> encode_item(const Message& from, const FieldDescriptor& field,
-                                      int index) const;
+  messages::result<value> encode_item(const Message& from, const FieldDescriptor& field, int index,
+                                      const extra_field_policy& extras) const;
 
   std::unordered_map<const Descriptor*, request_row> rows_;
   std::unordered_map<const Descriptor*, std::string_view> refused_;
@@ -95,5 +109,6 @@ void add_mesh_rows(request_table& table);
 void add_operator_rows(request_table& table);
 void add_overview_rows(request_table& table);
 void add_prepared_query_rows(request_table& table);
+void add_replication_rows(request_table& table);
 
 }  // namespace troupe::actors::consul

@@ -10,9 +10,7 @@
 
 namespace troupe::actors::consul {
 
-namespace {
-
-// Go's binary form: a version, seconds since year 1, nanoseconds, and -1 for UTC.
+// A version, seconds since year 1, nanoseconds, and -1 for UTC.
 std::string go_time_bytes(std::int64_t unix_ns) {
   constexpr std::int64_t ns_per_s = 1'000'000'000;
   constexpr std::int64_t unix_epoch_s = 62'135'596'800;
@@ -23,6 +21,8 @@ std::string go_time_bytes(std::int64_t unix_ns) {
   boost::endian::store_big_s16(&bytes[13], -1);
   return {bytes.begin(), bytes.end()};
 }
+
+namespace {
 
 // It stands for its only set field.
 bool is_wrapper(const Descriptor& type) {
@@ -37,20 +37,24 @@ bool has_content(const Message& from, const FieldDescriptor& field) {
          from.GetReflection()->GetMessage(from, &field).ByteSizeLong() > 0;
 }
 
-messages::result<value> request_table::encode(const Message& from) const {
+messages::result<value> request_table::encode(const Message& from,
+                                              const extra_field_policy& extras) const {
   const auto& type = *from.GetDescriptor();
   std::vector<const FieldDescriptor*> fields;
   from.GetReflection()->ListFields(from, &fields);
   if (is_wrapper(type))
-    return encode(from, fields.empty() ? *type.field(0) : *fields.front());
+    return encode(from, fields.empty() ? *type.field(0) : *fields.front(), extras);
   auto made = object();
   for (const auto* field : fields) {
     if (!known_fields_.contains(field)) {
       if (field->options().GetExtension(messages::internal) || !has_content(from, *field))
         continue;
-      return unsupported("the field " + field->json_name());
+      if (!extras)
+        return unsupported("the field " + field->json_name());
+      if (extras(*field) == extra_field::drop)
+        continue;
     }
-    auto member = encode(from, *field);
+    auto member = encode(from, *field, extras);
     if (!member)
       return member;
     made.keys.push_back(field->json_name());
@@ -59,17 +63,17 @@ messages::result<value> request_table::encode(const Message& from) const {
   return made;
 }
 
-messages::result<value> request_table::encode(const Message& from,
-                                              const FieldDescriptor& field) const {
+messages::result<value> request_table::encode(const Message& from, const FieldDescriptor& field,
+                                              const extra_field_policy& extras) const {
   if (!field.is_repeated())
-    return encode_item(from, field, -1);
+    return encode_item(from, field, -1, extras);
   value made;
   made.is = field.is_map() ? value::kind::map : value::kind::array;
   const auto& reflection = *from.GetReflection();
   for (int i = 0; i < reflection.FieldSize(from, &field); ++i) {
     const auto* pair = field.is_map() ? &reflection.GetRepeatedMessage(from, &field, i) : nullptr;
-    auto item = pair == nullptr ? encode_item(from, field, i)
-                                : encode(*pair, *field.message_type()->map_value());
+    auto item = pair == nullptr ? encode_item(from, field, i, extras)
+                                : encode(*pair, *field.message_type()->map_value(), extras);
     if (!item)
       return item;
     if (pair != nullptr)
@@ -81,7 +85,8 @@ messages::result<value> request_table::encode(const Message& from,
 
 // `index` is -1 for a field that is not repeated.
 messages::result<value> request_table::encode_item(const Message& from,
-                                                   const FieldDescriptor& field, int index) const {
+                                                   const FieldDescriptor& field, int index,
+                                                   const extra_field_policy& extras) const {
   using of = google::protobuf::Reflection;
   const auto& reflection = *from.GetReflection();
   const auto get = [&](auto single, auto repeated) -> value {
@@ -91,7 +96,8 @@ messages::result<value> request_table::encode_item(const Message& from,
   switch (field.cpp_type()) {
     case FieldDescriptor::CPPTYPE_MESSAGE:
       return encode(index < 0 ? reflection.GetMessage(from, &field)
-                              : reflection.GetRepeatedMessage(from, &field, index));
+                              : reflection.GetRepeatedMessage(from, &field, index),
+                    extras);
     case FieldDescriptor::CPPTYPE_STRING:
       return get(&of::GetString, &of::GetRepeatedString);
     case FieldDescriptor::CPPTYPE_BOOL:

@@ -54,15 +54,16 @@ m::result<void> server_standing::admit() const {
       m::error_reason::other_cluster};
 }
 
-// A restart raises the term, so it counts as a claim. Only a log that is as long as the one which
-// the agent has seen counts as restored: an empty or old Consul server needs an operator.
+// A restart raises the term, so it counts as a claim, as does an export. Only a log that is as long
+// as the one which the agent has seen counts as restored: an empty or old Consul server needs an
+// operator.
 m::ServerState server_standing::state() const {
   m::ServerState state;
   state.set_incomplete(!lag_ || yields_);
   if (!lag_ || yields_)
     return state;
   state.set_cluster_id(consul_cluster_id);
-  state.set_claim(term_ << 32U);
+  state.set_claim((last_index_ / export_index_step << 44U) + (term_ << 16U));
   if (refuted_epoch_ == epoch_) {  // a restore is a claim too
     state.set_claim(state.claim() + epoch_ + 1);
     state.set_refuted_epoch(epoch_);

@@ -10,6 +10,10 @@
 
 namespace troupe::actors::consul {
 
+// An exported state starts at a multiple of this index. Its terms start again at 1, so this is how
+// an agent tells it from the Consul servers that it has left.
+inline constexpr std::uint64_t export_index_step = std::uint64_t{1} << 26U;
+
 class server_standing {
  public:
   // The request and the response of Status.RaftStats.

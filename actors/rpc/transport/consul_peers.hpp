@@ -7,13 +7,17 @@
 #include <string_view>
 
 #include "actors/runtime/elapsed_clock.hpp"
+#include "actors/telemetry/log.hpp"
 #include "messages/error_reason.hpp"
 
 namespace troupe::actors::link {
 
 inline constexpr std::string_view consul_is_incompatible =
-    "a troupe server can neither serve Consul's agents nor federate with them; see \"Migrating "
-    "from Consul\" in the manual";
+    "a troupe server serves only the Consul servers of other datacenters, with -serve-consul-wan; "
+    "see \"Migrating from Consul\" in the manual";
+
+// A connection's first byte. With TLS, another one follows inside, except for auto_encrypt.
+enum class consul_connection_type : char { tls = 3, yamux = 4, snapshot = 5, auto_encrypt = 7 };
 
 // Consul opens a connection with one byte for its type: Raft, TLS, multiplexed, snapshot, TLS for
 // auto_encrypt, or gRPC.
@@ -35,6 +39,11 @@ inline bool may_log_consul_peer(bool inbound) {
   const auto now = elapsed_clock::now();
   auto seen = until.load();
   return now >= seen && until.compare_exchange_strong(seen, now + std::chrono::seconds{10});
+}
+
+inline void log_rejected_consul_peer(std::string_view address, std::string_view why) {
+  if (may_log_consul_peer(true))
+    log::warn("rpc: rejected a connection from a Consul agent at {}: {}", address, why);
 }
 
 }  // namespace troupe::actors::link

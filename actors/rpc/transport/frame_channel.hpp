@@ -42,6 +42,8 @@ class link_channel {
   virtual ~link_channel() = default;
   virtual void set_handlers(needs what) = 0;
   virtual void send(messages::LinkFrame& frame) = 0;
+  // Whether the peer has not taken all that was sent.
+  virtual bool is_backlogged() const { return false; }
 };
 
 class frame_channel final : public link_channel {
@@ -59,8 +61,7 @@ class frame_channel final : public link_channel {
   // It leaves the frame as frame_delta has encoded it.
   void send(messages::LinkFrame& frame) override;
   void send(messages::LinkFrame&& frame) { send(frame); }
-  // Whether the socket has not taken all that was sent.
-  bool is_backlogged() const;
+  bool is_backlogged() const override;
 
  private:
   class parts;

@@ -116,20 +116,33 @@ class exchange : public std::enable_shared_from_this<exchange> {
   }
 
   // Looks at the first byte on the socket, which precedes Consul's TLS handshake too.
-  void reject_consul(std::function<void()> otherwise) {
+  void peek(std::function<void(char first)> then) {
     stream_->wait_to_read(
-        [self = shared_from_this(), otherwise = std::move(otherwise)](const error_code& why) {
+        [self = shared_from_this(), then = std::move(then)](const error_code& why) {
           if (why || self->over_)
             return self->fail(go_words(why), net::handshake_reason(why));
           char first = 0;
-          if (::recv((*self->stream_)->descriptor(), &first, 1, MSG_PEEK | MSG_DONTWAIT) != 1 ||
-              !is_consul_connection_type(first))
-            return otherwise();
-          if (may_log_consul_peer(true))
-            log::warn("rpc: rejected a connection from a Consul agent at {}: {}",
-                      self->peer().text(), consul_is_incompatible);
-          self->fail("the peer runs Consul");
+          ::recv((*self->stream_)->descriptor(), &first, 1, MSG_PEEK | MSG_DONTWAIT);
+          then(first);
         });
+  }
+
+  // Up to where a yamux session begins.
+  void accept_consul(char first, std::function<void()> then) {
+    if (first == static_cast<char>(consul_connection_type::tls))
+      ::recv((*stream_)->descriptor(), &first, 1, MSG_DONTWAIT);
+    receive_body(1, [this, then = std::move(then)](std::string_view type) {
+      if (type.front() == static_cast<char>(consul_connection_type::yamux))
+        return then();
+      reject_consul(
+          "Consul's gRPC, snapshot, Raft and auto_encrypt connections are not served; set "
+          "use_streaming_backend = false there");
+    });
+  }
+
+  void reject_consul(std::string_view why) {
+    log_rejected_consul_peer(peer().text(), why);
+    fail("the peer runs Consul");
   }
 
   void fail(std::string why, messages::error_reason reason = {}) {
@@ -346,19 +359,25 @@ struct greeter::parts : std::enable_shared_from_this<greeter::parts> {
       pending.pop_front();
     }
     pending.push_back({last_number, one, &at, steady_now()});
-    asio::post(at,
-               [one, finish, stream = std::move(stream), time = needs.greeting_timeout]() mutable {
-                 one->begin(std::move(stream));
-                 one->arm(time, true);
-                 one->reject_consul([one, finish] {
-                   one->receive([one, finish](std::string_view body) {
-                     auto greeting = parse_greeting(body);
-                     if (!greeting)
-                       return one->fail(greeting.error().detail);
-                     finish(one->release(*std::move(greeting)));
-                   });
-                 });
-               });
+    asio::post(at, [one, finish, stream = std::move(stream), time = needs.greeting_timeout,
+                    serves_consul = needs.admit_consul != nullptr]() mutable {
+      one->begin(std::move(stream));
+      one->arm(time, true);
+      one->peek([one, finish, serves_consul](char first) {
+        if (is_consul_connection_type(first) && !serves_consul)
+          return one->reject_consul(consul_is_incompatible);
+        if (is_consul_connection_type(first))
+          return one->accept_consul(first, [one, finish] {
+            finish(connected{one->release({}).stream, {}, true});
+          });
+        one->receive([one, finish](std::string_view body) {
+          auto greeting = parse_greeting(body);
+          if (!greeting)
+            return one->fail(greeting.error().detail);
+          finish(one->release(*std::move(greeting)));
+        });
+      });
+    });
   }
 
   void on_greeted(std::uint64_t number, std::optional<connected> made) {
@@ -366,6 +385,11 @@ struct greeter::parts : std::enable_shared_from_this<greeter::parts> {
     schedule_next();
     if (!made)
       return needs.on_refused();
+    if (made->runs_consul) {
+      const auto greeting = needs.admit_consul(made->stream->peer());
+      return greeting ? needs.on_connected({std::move(made->stream), *greeting, true})
+                      : needs.on_refused();
+    }
     const auto verdict = needs.judge(made->peer, made->stream->peer());
     auto one = std::make_shared<exchange>(io, [weak = weak_from_this()](const failure&) {
       if (const auto self = weak.lock(); self && self->door)

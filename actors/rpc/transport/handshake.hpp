@@ -7,6 +7,7 @@
 #include <cstdint>
 #include <functional>
 #include <memory>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -32,6 +33,7 @@ std::string to_text(const socket_address& one);  // 127.0.0.1:8300, [::1]:8300
 struct connected {
   std::unique_ptr<net::byte_stream> stream;
   messages::LinkGreeting peer;
+  bool runs_consul = false;
 };
 
 struct dial_plan {
@@ -63,6 +65,9 @@ struct greeter_needs {
   // greeting.
   std::function<messages::LinkVerdict(const messages::LinkGreeting&, const net::peer_identity&)>
       judge;
+  // For a peer that speaks Consul's RPC, which has no greeting: what stands for one, if it is
+  // accepted. Unset: none is.
+  std::function<std::optional<messages::LinkGreeting>(const net::peer_identity&)> admit_consul;
   std::function<void(connected)> on_connected;
   std::function<void()> on_refused;  // not a greeting, not welcome, or too slow
   std::chrono::nanoseconds greeting_timeout = messages::limits::no_timeout;

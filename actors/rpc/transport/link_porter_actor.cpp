@@ -99,13 +99,12 @@ caf::invoke_message_result link_porter::handle_message(caf::mailbox_element& mes
 
 // -- connections ----------------------------------------------------------------------
 
-void link_porter::serve(inbound_number number, std::unique_ptr<net::byte_stream> stream,
-                        const m::LinkGreeting& peer) {
+void link_porter::serve(inbound_number number, connected accepted) {
   // std::function wants to copy what it holds.
-  const auto shared = std::make_shared<std::unique_ptr<net::byte_stream>>(std::move(stream));
-  home().post([this, number, shared, peer, keep = caf::strong_actor_ptr(ctrl())] {
+  const auto shared = std::make_shared<connected>(std::move(accepted));
+  home().post([this, number, shared, keep = caf::strong_actor_ptr(ctrl())] {
     if (needs_.on_end)
-      open(number, std::move(*shared), peer);
+      open(number, std::move(*shared));
   });
 }
 
@@ -143,8 +142,8 @@ bool link_porter::drain(connection& one) {
   return false;
 }
 
-void link_porter::open(inbound_number number, std::unique_ptr<net::byte_stream> stream,
-                       const m::LinkGreeting& peer) {
+void link_porter::open(inbound_number number, connected accepted) {
+  auto& [stream, peer, runs_consul] = accepted;
   const auto keep = caf::strong_actor_ptr(ctrl());
   auto& made = connections_[number];
   made.since = now();
@@ -158,13 +157,16 @@ void link_porter::open(inbound_number number, std::unique_ptr<net::byte_stream> 
   made.peer.only_enrolls = peer.enrolls();
   made.may_reach_raft = peer.server() && !peer.enrolls() && peer.datacenter() == needs_.datacenter;
   made.only_carries_raft = made.may_reach_raft && peer.process().ends_with(raft_suffix);
-  made.channel = std::make_unique<frame_channel>(
-      home().context(), std::move(stream), needs_.options.frames,
-      frame_channel::needs{
-          [this, number, keep](const m::LinkFrame& frame) { on_frame(number, frame); },
-          [this, number, keep](const std::string&) { end(number); },
-          [this, number, keep] { dispatch_later(number, connections_.at(number)); },
-          [this, number, keep] { on_progress(number); }});
+  if (runs_consul)
+    made.channel = needs_.options.consul->accept(home(), std::move(stream));
+  else
+    made.channel = std::make_unique<frame_channel>(home().context(), std::move(stream),
+                                                   needs_.options.frames, link_channel::needs());
+  made.channel->set_handlers(
+      {[this, number, keep](const m::LinkFrame& frame) { on_frame(number, frame); },
+       [this, number, keep](const std::string&) { end(number); },
+       [this, number, keep] { dispatch_later(number, connections_.at(number)); },
+       [this, number, keep] { on_progress(number); }});
   if (is_draining_)
     drain(made);
   if (!std::exchange(sweep_is_due_, true))

@@ -72,15 +72,14 @@ class link_porter : public io_actor<untyped_actor> {
   // -- from peer_links, from any thread ----------------------------------------------
 
   // on_end(number) follows, whatever becomes of it.
-  void serve(inbound_number number, std::unique_ptr<net::byte_stream> stream,
-             const m::LinkGreeting& peer);
+  void serve(inbound_number number, connected accepted);
   void hang_up(inbound_number number);
   // Takes the next step of a drain. True: an earlier step found nothing to wait for.
   bool drain();
 
  private:
   struct connection {
-    std::unique_ptr<frame_channel> channel{};
+    std::unique_ptr<link_channel> channel{};
     link_peer peer{};
     std::string origin{};  // names it as a caller
     node_claim claim{};
@@ -114,8 +113,7 @@ class link_porter : public io_actor<untyped_actor> {
     bool is_relayed = false;  // a read that a local server could not serve from its own state
   };
 
-  void open(inbound_number number, std::unique_ptr<net::byte_stream> stream,
-            const m::LinkGreeting& peer);
+  void open(inbound_number number, connected accepted);
   void on_frame(inbound_number number, const m::LinkFrame& frame);
   void check_identity(connection& from) const;
   m::result<void> check_raft_sender(const connection& from, const m::SeenState& seen,

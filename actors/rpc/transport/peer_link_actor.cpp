@@ -311,7 +311,9 @@ std::optional<peer_link::held_request> peer_link::finish(request_ticket ticket) 
 
 // Null: troupe's.
 const foreign_protocol* peer_link::protocol() const {
-  return needs_.server.runs_consul() ? needs_.options.consul.get() : nullptr;
+  const bool is_raft_peer =
+      needs_.own.server() && needs_.server.datacenter() == needs_.own.datacenter();
+  return needs_.server.runs_consul() && !is_raft_peer ? needs_.options.consul.get() : nullptr;
 }
 
 void peer_link::scale_timing() {

@@ -51,6 +51,9 @@ class foreign_protocol {
                     std::function<void(messages::result<connected>)> done) const = 0;
   virtual std::unique_ptr<link_channel> open(io_thread& home, const peer_link_needs& link,
                                              std::unique_ptr<net::byte_stream> stream) const = 0;
+  // For a connection that such a server has made.
+  virtual std::unique_ptr<link_channel> accept(io_thread& home,
+                                               std::unique_ptr<net::byte_stream> stream) const = 0;
 };
 
 struct link_options {
@@ -87,7 +90,9 @@ struct link_options {
   const leadership* server = nullptr;
   std::shared_ptr<const node_directory> nodes = nullptr;  // of a server
   std::function<bool(const std::string& gossip_address)> is_own_address = nullptr;
-  std::shared_ptr<const foreign_protocol> consul = nullptr;  // of a client agent
+  std::shared_ptr<const foreign_protocol> consul = nullptr;
+  // Fails unless the peer may be served as a Consul server of another datacenter. Unset: none is.
+  std::function<messages::result<void>(const net::peer_identity&)> admit_consul = nullptr;
 };
 
 struct peer_link_needs {

@@ -9,6 +9,7 @@
 #include <sys/resource.h>
 #include <unistd.h>
 
+#include "actors/rpc/transport/consul_peers.hpp"
 #include "actors/rpc/transport/greeting.hpp"
 #include "actors/rpc/transport/raft_front.hpp"
 #include "actors/telemetry/log.hpp"
@@ -84,6 +85,8 @@ result<std::optional<std::uint16_t>> peer_links::open() {
   greeting.judge = [this](const m::LinkGreeting& said, const net::peer_identity& peer) {
     return judge(said, peer);
   };
+  if (needs_.options.admit_consul)
+    greeting.admit_consul = [this](const net::peer_identity& peer) { return admit_consul(peer); };
   greeting.on_connected = [this](connected made) { on_connected(std::move(made)); };
   greeting.on_refused = [this] { ++inbound_refused_; };
   greeting.greeting_timeout = needs_.options.greeting_timeout;
@@ -224,10 +227,11 @@ spawned_connection peer_links::spawn_link(const m::KnownServer& server,
   link.own_address = needs_.dial_from;
   link.random_seed = random_();
   // This actor outlives its links, on the same thread.
-  link.has_troupe_server = [this] {
-    return std::ranges::any_of(links_, [](const auto& one) {
+  link.has_troupe_server = [this, datacenter = server.datacenter()] {
+    return std::ranges::any_of(links_, [&](const auto& one) {
       const auto& other = *one.second.links.front().direct;
-      return !other.is_unreachable() && !other.status().server().runs_consul();
+      const auto known = other.status().server();
+      return known.datacenter() == datacenter && !other.is_unreachable() && !known.runs_consul();
     });
   };
   auto made = needs_.connect(system(), home(), std::move(link));
@@ -294,6 +298,23 @@ m::LinkVerdict peer_links::judge(const m::LinkGreeting& greeting,
   return verdict;
 }
 
+// The greeting names no server and no datacenter, so that only a request's token grants anything.
+std::optional<m::LinkGreeting> peer_links::admit_consul(const net::peer_identity& peer) const {
+  m::LinkGreeting greeting;
+  greeting.set_protocol(link_protocol);
+  greeting.set_node("consul@" + peer.address);
+  greeting.set_process("consul/" + std::to_string(last_inbound_.value));
+  auto why = judge(greeting, peer).reason();
+  if (const auto admitted = needs_.options.admit_consul(peer); !admitted)
+    why = admitted.error().detail;
+  if (is_enrolled_client(peer))
+    why = "the certificate is that of a client agent";
+  if (why.empty())
+    return greeting;
+  log_rejected_consul_peer(peer.text(), why);
+  return std::nullopt;
+}
+
 bool peer_links::is_raft_peer(const m::LinkGreeting& greeting) const {
   return greeting.server() && !greeting.enrolls() &&
          greeting.datacenter() == needs_.own.datacenter();
@@ -347,8 +368,9 @@ void peer_links::on_connected(connected&& made) {
   ++inbound_accepted_;
   counts_->connections.add();
   inbound_[number] = {address, made.peer.process(), by};
-  by->serve(number, std::move(made.stream), made.peer);
-  if (const auto back = links_.find({made.peer.node_id()}); back != links_.end()) {
+  const auto back = links_.find({made.peer.node_id()});
+  by->serve(number, std::move(made));
+  if (back != links_.end()) {
     for (const auto& link : back->second.links)
       link.direct->end_backoff();
   }

@@ -16,6 +16,7 @@
 #include "actors/runtime/own_request.hpp"
 #include "actors/runtime/server_facts.hpp"
 #include "actors/runtime/signing_limit.hpp"
+#include "deploy/agent/config/agent_tls.hpp"
 #include "deploy/agent/node/bootstrap_snapshot.hpp"
 #include "deploy/agent/node/node_identity.hpp"
 #include "deploy/agent/node/node_parts.hpp"
@@ -32,6 +33,21 @@ actors::consul::local_agent consul_client_of(const agent_config& config) {
   const auto ttl = std::min({config.acl.token_ttl, config.acl.policy_ttl, config.acl.role_ttl});
   return {config.node_name, config.datacenter, std::chrono::floor<std::chrono::milliseconds>(ttl),
           config.primary_datacenter};
+}
+
+result<void> admit_consul_server(const agent_config& config, const actors::wan::federation& known,
+                                 const actors::net::peer_identity& peer) {
+  const auto is_its_datacenter = [&](const auto& each) {
+    return each.name != config.datacenter &&
+           names_a_server(peer.names, each.name, config.domain, true);
+  };
+  const auto& tls = config.resolved_tls;
+  if ((!tls.seals_links && !tls.refuses_plain_links) ||
+      std::ranges::any_of(known.datacenters, is_its_datacenter))
+    return {};
+  return messages::failure{messages::errc::forbidden,
+                           "its certificate must name " + server_name_of("dc", config.domain) +
+                               ", where dc is another datacenter of the WAN pool"};
 }
 
 void publish_facts(const agent_config& config, const std::string& id) {
@@ -188,9 +204,12 @@ result<void> rpc_actors::start_links() {
   track_seen_state(needs.options);
   security.seal_links(needs.options);
   security.identify_peers(needs.options);
-  if (!config.server)
-    needs.options.consul =
-        actors::consul::make_protocol(consul_client_of(config), needs.options.stream_to != nullptr);
+  if (config.server && config.serve_consul_wan)
+    needs.options.admit_consul = [this](const actors::net::peer_identity& peer) {
+      return admit_consul_server(config, *view.datacenters->load(), peer);
+    };
+  needs.options.consul =
+      actors::consul::make_protocol(consul_client_of(config), needs.options.stream_to != nullptr);
   auto opened =
       actors::link::spawn_peer_links(*host.system, *host.control_thread, std::move(needs));
   if (!opened)

@@ -221,6 +221,7 @@ void rpc_actors::start_federator() {
       *host.system,
       {.datacenter = config.datacenter,
        .node = config.node_name,
+       .serves_consul = config.serve_consul_wan,
        .lan = members.gossip->lan(),
        .wan = members.gossip->wan(),
        .tell_links =

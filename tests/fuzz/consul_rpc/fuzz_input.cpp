@@ -1,4 +1,5 @@
-// What a Consul server sends while three calls are open; also read as one MessagePack value.
+// What a Consul server sends while three calls are open; also read as its own calls, and as one
+// MessagePack value.
 #include "tests/fuzz/fuzz_input.hpp"
 
 #include <cstdint>
@@ -65,9 +66,26 @@ std::map<std::uint64_t, std::string> outcomes(std::string_view bytes, std::size_
   return all;
 }
 
+void serve_calls(std::string_view bytes) {
+  auto session = consul::rpc_session::accepted(2048);
+  consul::rpc_session caller;  // opens the stream that the input may use
+  caller.call(1, "");
+  consul::rpc_session::events events;
+  if (!session.receive(caller.take_output() + std::string(bytes), events))
+    return;
+  for (const auto& [stream, request] : events.requests) {
+    const auto parts = consul::parse_values(request);
+    ensure(!parts || parts->items.size() == 2);
+    session.respond(stream, request);
+  }
+  session.take_output();
+  ensure(session.unsent_bytes() <= bytes.size());
+}
+
 }  // namespace
 
 void fuzz_input(std::string_view bytes) {
+  serve_calls(bytes);
   ensure(outcomes(bytes, bytes.size()) == outcomes(bytes, 1));
   check_value(bytes);
 }

@@ -26,17 +26,29 @@ value token_with_sources(const value& response) {
                  {"roles", response["ExpandedRoles"]}});
 }
 
-void read_token(exchange& with, const m::AclTokenGet& request, m::AclTokens& out) {
-  if (const auto& found = query_token(with, request.accessor_id(), with.token());
-      !found["Token"].is_zero())
-    with.decode(token_with_sources(found), out);
+// For a token that will decide about requests.
+void decode_token_rules(exchange& with, value found, m::AclTokens& out) {
+  if (found["ResolvedByAgent"].is_zero())
+    return fail_closed(with, "the Consul server did not return the token's policies");
+  auto token = found.take("Token");
+  if (token["Type"].bytes == "client" || !token["Policies"].is_zero())
+    token.take("Type");  // of a legacy token, where it adds nothing
+  set(found, "Token", std::move(token));
+  drop_template_ids(found);
+  decode_rules(with, token_with_sources(found), out);
 }
 
-// Later versions send a templated policy's ID beside its name.
-void drop_template_ids(value& from) {
-  from.take("TemplateID");
-  for (auto& item : from.items)
-    drop_template_ids(item);
+void read_token(exchange& with, const m::AclTokenGet& request, m::AclTokens& out) {
+  const bool is_for_secondary = with.context().any_cluster();  // which resolves the token by it
+  if (is_for_secondary)
+    with.limit_wait(with.agent().token_ttl * 9 / 10);
+  const auto& found = query_token(with, request.accessor_id(), with.token());
+  if (found["Token"].is_zero())
+    return;
+  if (is_for_secondary)
+    decode_token_rules(with, found, out);
+  else
+    with.decode(token_with_sources(found), out);
 }
 
 // It reports no ACL settings, so the agent's own apply, as for a Consul client.
@@ -50,18 +62,12 @@ void resolve_token(exchange& with, const m::AclRightsQuery& /*request*/, m::AclR
     return;
   }
   out.set_bootstrapped(true);
-  auto token = found.take("Token");
+  const auto& token = found["Token"];
   if (token.is_zero() ||
       (!token["Local"].is_zero() && found["SourceDatacenter"].bytes != with.datacenter()))
     return;
-  if (found["ResolvedByAgent"].is_zero())
-    return fail_closed(with, "the Consul server did not return the token's policies");
-  if (token["Type"].bytes == "client" || !token["Policies"].is_zero())
-    token.take("Type");  // of a legacy token, where it adds nothing
-  set(found, "Token", std::move(token));
-  drop_template_ids(found);
   m::AclTokens sources;
-  decode_rules(with, token_with_sources(found), sources);
+  decode_token_rules(with, std::move(found), sources);
   if (with.is_ok())
     storage::add_acl_rights(std::move(sources), with.datacenter(), out);
 }
@@ -173,6 +179,12 @@ void write_acl(exchange& with, const m::AclWrite& command, m::CommandResult& out
 }
 
 }  // namespace
+
+void drop_template_ids(value& from) {
+  from.take("TemplateID");
+  for (auto& item : from.items)
+    drop_template_ids(item);
+}
 
 void add_acl_rows(request_table& table) {
   table.coded("", resolve_token);

@@ -5,6 +5,7 @@
 
 #include "actors/blocking_query/keep_if.hpp"
 #include "actors/rpc/consul/requests/mesh.hpp"
+#include "messages/acl/built_in.hpp"
 #include "messages/config_entry/definition.hpp"
 #include "messages/config_entry/discovery_chain.pb.h"
 #include "messages/config_entry/entry_filter.hpp"
@@ -27,7 +28,7 @@ constexpr std::array<std::string_view, 10> consul_entry_kinds{
 
 // Null: the request has failed.
 const FieldDescriptor* require_entry_kind(exchange& with, const std::string& kind) {
-  if (std::ranges::count(consul_entry_kinds, kind) > 0)
+  if (is_consul_entry_kind(kind))
     return m::config_entries::find_kind(kind)->field;
   with.fail(unsupported("config entries of the kind " + kind));
   return nullptr;
@@ -68,6 +69,11 @@ void read_entries(exchange& with, const m::ConfigEntriesQuery& request, m::Confi
   auto arguments = with.arguments();
   if (request.from_primary() && with.datacenter() == with.agent().datacenter)
     set(arguments, "Datacenter", with.agent().primary_datacenter);
+  // One page has all entries. Consul does not tell an anonymous caller that it has hidden some.
+  if (request.has_page() && (with.token().empty() || with.token() == m::acl::anonymous_secret)) {
+    with.read("ACL.PolicyBatchRead", object());
+    out.set_incomplete(!with.recover(m::errc::unauthorized));
+  }
   if (kind.empty()) {
     set(arguments, "Kinds", array(consul_entry_kinds));
     // A count, pairs of kind and entry, and the meta.
@@ -94,13 +100,9 @@ void read_entries(exchange& with, const m::ConfigEntriesQuery& request, m::Confi
 
 value entry_request(const exchange& with, const std::string& kind, std::string_view operation,
                     value entry) {
-  set(entry, "Kind", kind);
-  if (kind == "proxy-defaults")
-    entry = literal(to_bytes(entry));
-  return literal(to_bytes(literal(kind)) + to_bytes(object({{"Op", operation},
-                                                            {"Entry", std::move(entry)},
-                                                            {"Datacenter", with.datacenter()},
-                                                            {"Token", with.token()}})));
+  return wrap_entry(
+      kind, std::move(entry),
+      object({{"Op", operation}, {"Datacenter", with.datacenter()}, {"Token", with.token()}}));
 }
 
 void set_entry(exchange& with, const m::ConfigEntrySet& command, m::CommandResult& out) {
@@ -236,6 +238,18 @@ void add_gateway_structs(request_table& table) {
 
 }  // namespace
 
+bool is_consul_entry_kind(std::string_view kind) {
+  return std::ranges::count(consul_entry_kinds, kind) > 0;
+}
+
+value wrap_entry(const std::string& kind, value entry, value request) {
+  set(entry, "Kind", kind);
+  if (kind == "proxy-defaults")
+    entry = literal(to_bytes(entry));
+  set(request, "Entry", std::move(entry));
+  return literal(to_bytes(literal(kind)) + to_bytes(request));
+}
+
 // The kind, the entry and the meta; or an empty kind and the meta.
 std::optional<m::ConfigEntry> found_entry(exchange& with, const value& response) {
   const auto& parts = response.items;
@@ -245,12 +259,12 @@ std::optional<m::ConfigEntry> found_entry(exchange& with, const value& response)
   return std::nullopt;
 }
 
-// Consul always checks the chains. An entry's Kind is added by entry_request().
+// Consul always checks the chains. An entry's Kind is added by wrap_entry().
 void add_config_entry_rows(request_table& table) {
   add_defaults_structs(table);
   add_chain_structs(table);
   add_gateway_structs(table);
-  table.coded("kind=Kind name=Name from_primary", read_entries);
+  table.coded("kind=Kind name=Name from_primary page", read_entries);
   table.coded("entry cas check_chains", set_entry);
   table.coded("kind name=Name cas=ModifyIndex check_chains", delete_entry);
   table.coded("service=Name datacenter=EvaluateInDatacenter overrides", read_chain);

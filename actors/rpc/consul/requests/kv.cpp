@@ -1,6 +1,5 @@
 // Keys, sessions and transactions.
 #include <algorithm>
-#include <array>
 #include <utility>
 
 #include "actors/rpc/consul/exchange.hpp"
@@ -26,10 +25,9 @@ void list_key_names(exchange& with, const m::KvKeys& request, m::KvKeyNames& out
 }
 
 void write_key(exchange& with, const m::KvWrite& command, m::CommandResult& out) {
-  constexpr std::array verbs{"set", "cas", "delete", "delete-cas", "delete-tree", "lock", "unlock"};
   const auto verb = command.verb();
   auto arguments = with.arguments();
-  set(arguments, "Op", verbs.at(verb));
+  set(arguments, "Op", kv_verbs.at(verb));
   // Only conditional verbs have a result.
   out.set_done(with.write("KVS.Apply", std::move(arguments)).bits != 0 || verb == m::KvWrite::SET ||
                verb == m::KvWrite::DELETE || verb == m::KvWrite::DELETE_TREE);

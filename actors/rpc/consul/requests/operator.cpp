@@ -1,5 +1,4 @@
 // Status, Raft, autopilot, the keyring and events.
-#include <array>
 
 #include "actors/rpc/consul/exchange.hpp"
 #include "messages/agent/agent.pb.h"
@@ -65,9 +64,8 @@ void read_autopilot_state(exchange& with, const m::AutopilotStateQuery& /*reques
 }
 
 void operate_keyrings(exchange& with, const m::OperateKeyrings& request, m::Keyrings& out) {
-  constexpr std::array operations{"list", "install", "use", "remove"};
   auto arguments = with.arguments();
-  set(arguments, "Operation", operations.at(request.operation()));
+  set(arguments, "Operation", keyring_operations.at(request.operation()));
   with.query_into("Internal.KeyringOperation", std::move(arguments), out, "pools=Responses");
 }
 
@@ -93,7 +91,10 @@ void add_operator_rows(request_table& table) {
   table.has_fields<m::AutopilotConfiguration>(
       "CleanupDeadServers LastContactThreshold MaxTrailingLogs MinQuorum ServerStabilizationTime "
       "RedundancyZoneTag DisableUpgradeMigration UpgradeVersionTag");
-  table.coded("operation key=Key relay_factor=RelayFactor local_only=LocalOnly", operate_keyrings);
+  table.coded(
+      "operation key=Key relay_factor=RelayFactor local_only=LocalOnly "
+      "by_another_datacenter=Forwarded",
+      operate_keyrings);
   table.coded("name payload", fire_event);
 
   table.refuse("upgrade commands", "UpgradeStatusQuery FinalizeUpgrade");
@@ -108,7 +109,7 @@ void add_operator_rows(request_table& table) {
                "PeerExportsQuery PeerNamesQuery PeeringWrite ImportedServicesQuery");
   table.refuse("a server's own request",
                "ReapTombstones CoordinateUpdates ClusterIdSet StateCheck CaRootSet CaUpdate "
-               "CaSignAuthority JoinTokenUse AclCopyQuery");
+               "JoinTokenUse");
 }
 
 }  // namespace troupe::actors::consul

@@ -35,9 +35,11 @@ void execute_query(exchange& with, const m::PreparedQueryExecute& request,
       object({{"Datacenter", with.datacenter()},
               {"Node", request.options().near()},
               {"Ip", request.source_address()}}));
-  with.query_into("PreparedQuery.Execute", std::move(arguments), out,
-                  "service=Service instances=Nodes dns=DNS datacenter=Datacenter "
-                  "failovers=Failovers peer=PeerName");
+  with.query_into(
+      request.has_definition() ? "PreparedQuery.ExecuteRemote" : "PreparedQuery.Execute",
+      std::move(arguments), out,
+      "service=Service instances=Nodes dns=DNS datacenter=Datacenter "
+      "failovers=Failovers peer=PeerName");
   out.set_known(!with.recover(m::errc::not_found));
 }
 
@@ -52,8 +54,10 @@ void explain_query(exchange& with, const m::PreparedQueryExplain& /*request*/,
 void add_prepared_query_rows(request_table& table) {
   table.query<m::PreparedQueriesQuery>("", "PreparedQuery.List", "queries=Queries");
   table.coded("id=QueryID", get_query);
-  table.coded("id_or_name=QueryIDOrName limit=Limit connect=Connect source_address agent_node",
-              execute_query);
+  table.coded(
+      "id_or_name=QueryIDOrName limit=Limit connect=Connect source_address agent_node shuffle_seed "
+      "definition=Query",
+      execute_query);
   table.coded("id_or_name=QueryIDOrName", explain_query);
   table.coded("query create", set_query);
   table.coded("id=ID", delete_query);

@@ -5,6 +5,7 @@
 
 #include <boost/endian/conversion.hpp>
 
+#include "messages/failure_text.hpp"
 #include "messages/legacy_errors.hpp"
 #include "messages/text/utf8.hpp"
 
@@ -19,6 +20,7 @@ constexpr std::uint16_t rst_flag = 8;
 
 constexpr std::size_t unacknowledged_streams_max = 128;  // the server resets those beyond 256
 constexpr std::size_t idle_streams_max = 32;
+constexpr std::size_t accepted_streams_max = 65'536;
 
 messages::failure malformed_frame(const std::string& why) {
   return {messages::errc::io, "malformed yamux frame: " + why};
@@ -39,6 +41,30 @@ call_result decode_response(std::string response) {
     return messages::consul_rpc_failure(messages::to_valid_utf8(error));
   response.erase(0, response.size() - body.size());
   return response;
+}
+
+std::string encode_response(std::uint64_t sequence, const call_result& outcome) {
+  auto head = object({{"Seq", sequence}});
+  const auto error = outcome ? std::string() : messages::text_of(outcome.error());
+  head.keys.emplace_back("Error");
+  head.items.push_back(literal(!outcome && error.empty() ? "the request failed" : error));
+  return to_bytes(head) + (outcome ? *outcome : to_bytes(object()));
+}
+
+rpc_session rpc_session::accepted(std::size_t request_bytes_max) {
+  rpc_session made(request_bytes_max);
+  made.is_accepted_ = true;
+  return made;
+}
+
+void rpc_session::respond(std::uint32_t stream_id, const std::string& response) {
+  const auto found = streams_.find(stream_id);
+  if (found == streams_.end())
+    return;
+  found->second.call = 0;
+  found->second.unsent += response;
+  unsent_bytes_ += response.size();
+  flush(stream_id, found->second);
 }
 
 void rpc_session::call(std::uint64_t id, std::string request) {
@@ -72,6 +98,7 @@ void rpc_session::start_queued() {
     auto& chosen = streams_[idle_.back()];
     chosen.call = queued_.front().first;
     chosen.unsent = std::move(queued_.front().second);
+    unsent_bytes_ += chosen.unsent.size();
     flush(idle_.back(), chosen);
     idle_.pop_back();
   }
@@ -85,6 +112,7 @@ void rpc_session::flush(std::uint32_t id, stream& to) {
   output_.append(to.unsent, 0, size);
   to.unsent.erase(0, size).shrink_to_fit();
   to.send_window -= size;
+  unsent_bytes_ -= size;
 }
 
 messages::result<void> rpc_session::receive(std::string_view bytes, events& out) {
@@ -120,8 +148,14 @@ messages::result<void> rpc_session::on_frame(const header& head, std::string_vie
       out.has_pong = true;
     return {};
   }
-  if ((head.flags & syn_flag) != 0)
-    return malformed_frame("the server has opened a stream");
+  if ((head.flags & syn_flag) != 0) {
+    if (!is_accepted_)
+      return malformed_frame("the server has opened a stream");
+    const bool has_room = streams_.size() < accepted_streams_max;
+    write({frame_type::window, has_room ? ack_flag : rst_flag, head.stream});
+    if (has_room)
+      streams_[head.stream].is_acknowledged = true;
+  }
   const auto found = streams_.find(head.stream);
   if (found == streams_.end())  // this side has closed it
     return {};
@@ -145,13 +179,19 @@ messages::result<void> rpc_session::on_data(std::uint32_t id, std::string_view d
   if (from.receive_window < initial_window / 2)
     write({frame_type::window, 0, id,
            initial_window - std::exchange(from.receive_window, initial_window)});
-  const auto size = from.scanner.scan(from.received.append(data), response_bytes_max_);
+  const auto size = from.scanner.scan(from.received.append(data), message_bytes_max_);
   if (!size)
     return size.error();
-  if (from.call == 0 || (*size != 0 && *size != from.received.size()))
+  if ((from.call != 0) == is_accepted_ || (*size != 0 && *size != from.received.size()))
     return malformed_frame("it has data that no call requested");
   if (*size == 0)
     return {};
+  from.scanner = value_scanner(2);
+  if (is_accepted_) {
+    from.call = 1;
+    out.requests.emplace_back(id, std::exchange(from.received, {}));
+    return {};
+  }
   auto response = decode_response(std::exchange(from.received, {}));
   if (!response && response.error().code == messages::errc::corrupt)
     return response.error();
@@ -159,7 +199,6 @@ messages::result<void> rpc_session::on_data(std::uint32_t id, std::string_view d
   const bool is_reusable =
       response && from.unsent.empty() && idle_.size() < idle_streams_max + queued_.size();
   out.responses.emplace_back(std::exchange(from.call, 0), std::move(response));
-  from.scanner = value_scanner(2);
   if (is_reusable)
     idle_.push_back(id);
   else
@@ -173,7 +212,10 @@ void rpc_session::remove(std::uint32_t id, events& out) {
     return;
   std::erase(idle_, id);
   write({.type = frame_type::window, .flags = fin_flag, .stream = id});
-  if (removed.mapped().call != 0)
+  unsent_bytes_ -= removed.mapped().unsent.size();
+  if (removed.mapped().call != 0 && is_accepted_)
+    out.canceled.push_back(id);
+  else if (removed.mapped().call != 0)
     out.responses.emplace_back(removed.mapped().call,
                                messages::failure{messages::errc::maybe_done, "EOF"});
 }

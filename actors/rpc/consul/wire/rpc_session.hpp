@@ -1,4 +1,4 @@
-// The client side of Consul's RPC: calls on the streams of one yamux session. Pure.
+// Either side of Consul's RPC: calls on the streams of one yamux session. Pure.
 #pragma once
 
 #include <cstdint>
@@ -21,16 +21,25 @@ using call_result = messages::result<std::string>;
 // A call without yamux. `response` holds two values that a value_scanner has accepted.
 std::string encode_call(std::string_view method, const value& arguments);
 call_result decode_response(std::string response);
+std::string encode_response(std::uint64_t sequence, const call_result& outcome);
 
 class rpc_session {
  public:
   struct events {
     std::vector<std::pair<std::uint64_t, call_result>> responses;  // by call ID
+    std::vector<std::pair<std::uint32_t, std::string>> requests;   // by stream
+    std::vector<std::uint32_t> canceled;  // streams that ended before their response
     bool has_pong = false;
   };
 
-  explicit rpc_session(std::size_t response_bytes_max = messages::limits::link_frame_bytes_max)
-      : response_bytes_max_(response_bytes_max) {}
+  explicit rpc_session(std::size_t message_bytes_max = messages::limits::link_frame_bytes_max)
+      : message_bytes_max_(message_bytes_max) {}
+
+  // The listener's side.
+  static rpc_session accepted(std::size_t request_bytes_max);
+  void respond(std::uint32_t stream_id, const std::string& response);
+  // Of responses that wait for their stream's window.
+  std::size_t unsent_bytes() const { return unsent_bytes_ + output_.size(); }
 
   // `id` is not 0, and `request` is from encode_call().
   void call(std::uint64_t id, std::string request);
@@ -67,12 +76,14 @@ class rpc_session {
   messages::result<void> on_data(std::uint32_t id, std::string_view data, events& out);
   void remove(std::uint32_t id, events& out);
 
-  std::size_t response_bytes_max_;
+  std::size_t message_bytes_max_;
   std::unordered_map<std::uint32_t, stream> streams_;
   std::vector<std::uint32_t> idle_;
   std::deque<std::pair<std::uint64_t, std::string>> queued_;
   std::uint32_t next_stream_ = 1;
   std::size_t unacknowledged_ = 0;
+  std::size_t unsent_bytes_ = 0;
+  bool is_accepted_ = false;
   std::string input_;
   std::string output_;
 };

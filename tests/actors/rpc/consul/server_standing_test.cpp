@@ -87,6 +87,15 @@ TEST(consul_standing, an_agent_follows_servers_that_went_back_with_their_data) {
   EXPECT_TRUE(pool.run(4, false, true));
 }
 
+TEST(consul_standing, an_export_is_a_new_claim_although_its_terms_start_again) {
+  mixed_pool pool;
+  pool.run(5, true, true);
+  pool.consul_term = 1;
+  EXPECT_FALSE(pool.run(30, false, true));
+  pool.consul_index = export_index_step + 1;
+  EXPECT_TRUE(pool.run(4, false, true));
+}
+
 TEST(consul_standing, a_stray_troupe_server_takes_no_agent_from_consul) {
   mixed_pool pool;
   EXPECT_TRUE(pool.run(1, false, true));
