@@ -41,7 +41,7 @@ const std::map<std::string_view, group> groups{
     {"catalog", {"List datacenters, nodes and services", "catalog services -tags"}},
     {"services",
      {"Manage service registrations and exports", "services register -name=web -port=8080"}},
-    {"migrate", {"Check and verify a migration from Consul", "migrate check"}},
+    {"migrate", {"Move from Consul, and back", "migrate check"}},
     {"sync", {"Keep another system's services in the catalog", "sync kubernetes"}},
     {"snapshot", {"Save, restore and inspect snapshots", "snapshot save backup.snap"}},
     {"session", {"Manage sessions for locks", "session list"}},

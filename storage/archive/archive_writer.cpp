@@ -5,9 +5,7 @@
 #include "messages/json/json_codec.hpp"
 #include "messages/version.hpp"
 #include "storage/archive/archive.hpp"
-#include "storage/archive/digest.hpp"
-#include "storage/archive/packed_file.hpp"
-#include "storage/archive/tar_header.hpp"
+#include "storage/archive/tar_writer.hpp"
 #include "storage/assembly/tables.hpp"
 #include "storage/meta.hpp"
 
@@ -63,61 +61,7 @@ ArchiveFacts measure(const read_transaction& state, std::int64_t unix_now_ns) {
   return facts;
 }
 
-class archive_writer {
- public:
-  archive_writer(int descriptor, std::function<result<void>()> may_go_on, std::int64_t unix_s)
-      : out_(descriptor, std::move(may_go_on)), unix_s_(unix_s) {}
-
-  void begin(const char* name, std::uint64_t size) {
-    put(tar_header({name, size}, unix_s_));
-    sum_ = {};
-    padding_ = tar_padding(size);
-  }
-  void add(std::string_view bytes) {
-    sum_.add(bytes);
-    put(bytes);
-  }
-  void end(const char* name) {
-    put(std::string(padding_, '\0'));
-    sums_ += sum_.text() + "  " + name + "\n";
-  }
-  void write_whole(const char* name, std::string_view content) {
-    begin(name, content.size());
-    add(content);
-    end(name);
-  }
-  result<void> finish() {
-    write_whole(archive_words::sums_name, std::string(sums_));
-    put(std::string(2 * tar_block_bytes, '\0'));
-    flush();
-    return done_ ? out_.finish() : done_;
-  }
-  const result<void>& done() const { return done_; }
-
- private:
-  // Most rows are small.
-  void put(std::string_view bytes) {
-    constexpr std::size_t gathered_max = std::size_t{64} << 10;
-    gathered_ += bytes;
-    if (gathered_.size() >= gathered_max)
-      flush();
-  }
-  void flush() {
-    if (done_)
-      done_ = out_.write(gathered_);
-    gathered_.clear();
-  }
-
-  packing_file out_;
-  std::int64_t unix_s_;
-  result<void> done_;
-  std::string gathered_;
-  running_digest sum_;
-  std::size_t padding_ = 0;
-  std::string sums_;
-};
-
-void write_state(const read_transaction& state, archive_writer& out) {
+void write_state(const read_transaction& state, tar_writer& out) {
   out.add(archive_words::state_magic);
   for (std::size_t slot = meta_table::slot + 1; slot < state_tables.size() && out.done(); ++slot) {
     const std::string_view name = state_tables[slot];
@@ -141,7 +85,7 @@ result<ArchiveFacts> write_archive(const read_transaction& state, int descriptor
                                    const std::string& datacenter) {
   auto facts = measure(state, unix_now_ns);
   facts.set_datacenter(datacenter);
-  archive_writer out(descriptor, std::move(may_go_on), unix_now_ns / ns_a_second);
+  tar_writer out(descriptor, std::move(may_go_on), unix_now_ns / ns_a_second);
   out.write_whole(archive_words::facts_name, messages::to_json(facts, true) + "\n");
   out.begin(archive_words::state_name, facts.size());
   write_state(state, out);

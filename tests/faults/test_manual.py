@@ -30,7 +30,7 @@ NOT_RUN = [
     (ROOT / "README.md", "    tests/run"),
     ("gossip.md", "`troupe join "),  # tests/gossip
     ("gossip.md", "`troupe force-leave "),
-    ("migration.md", "    rm -r /opt/consul/raft"),  # tests/process/test_migration_live.py
+    ("migration.md", "    troupe migrate save"),  # tests/under_consul
     ("monitoring.md", "`troupe timeline -follow"),  # never ends
 ]
 

@@ -99,6 +99,14 @@ def inspect(*arguments):
     return subprocess.run([BINARY, "snapshot", "inspect", *arguments], capture_output=True, text=True, check=False)
 
 
+def exported_sample(server, folder):
+    assert run(server, "snapshot restore", SAMPLE).returncode == 0
+    wait_for(lambda: ask(server, "GET", "/v1/agent/self", ROOT).status == 200, what="the configured management token")
+    assert run(server, "snapshot save", folder / "own.snap").returncode == 0
+    subprocess.run([BINARY, "migrate", "export", "-consul-version=1.14", "-output=consul.snap", "own.snap"], cwd=folder, check=True)
+    return folder / "consul.snap"
+
+
 def piped(agent, *arguments, file=SAMPLE, **more):
     with subprocess.Popen(["cat", file], stdout=subprocess.PIPE) as cat:
         return run(agent, *arguments, stdin=cat.stdout, **more)
@@ -110,10 +118,10 @@ def server(agents):
 
 
 @pytest.mark.safety
-@pytest.mark.parametrize("way", ["command", "http"])
+@pytest.mark.parametrize("way", ["command", "http", "export"])
 def test_the_sample_gives_its_recorded_answers_after_a_restore_and_a_restart(server, tmp_path, way):
-    if way == "command":
-        done = run(server, "snapshot restore", str(SAMPLE))
+    if way != "http":
+        done = run(server, "snapshot restore", exported_sample(server, tmp_path) if way == "export" else SAMPLE)
         assert (done.returncode, done.stdout) == (0, "Restored snapshot\n"), done.stderr
     else:
         response = ask(server, "PUT", "/v1/snapshot", ROOT, SAMPLE.read_bytes())

@@ -87,9 +87,9 @@ def losses(found):
 def test_check_reports_blockers_and_what_it_could_not_read(consul, tmp_path):
     server = consul.agent
     done = run(server, "migrate check", token=MANAGEMENT)
-    assert (done.returncode, done.stdout) == (1, "") and "is a troupe agent" in done.stderr
+    assert done.returncode == 0 and "0 on Consul, 1 on troupe" in done.stdout and "which has moved" in done.stdout
     code, found = report(server, "check", token=token_with(server, 'acl = "write"', "no-agent"))
-    assert code == 2 and "snapshot" in topics(found, "blocker")
+    assert code == 2 and "agent" in topics(found, "unchecked")
 
     sample = [(kind, value) for kind, value in sample_records() if kind != REGISTER or value[b"Node"] != b"old-server"]  # no member
     consul.snapshot = write_snapshot(tmp_path / "sample.snap", sample)
@@ -100,6 +100,10 @@ def test_check_reports_blockers_and_what_it_could_not_read(consul, tmp_path):
         f'server = true\nbind_addr = "127.0.0.1"\ndata_dir = "{tmp_path}/data"\ntelemetry {{ statsite_address = "127.0.0.1:1" }}'
     )
     code, found = report(consul, "check", f"-config-dir={tmp_path}")
+    assert (code, list(topics(found, "blocker"))) == (2, ["configuration"]), "it could not start from a snapshot"
+    config.write_text(config.read_text() + "\nbootstrap_expect = 1")
+    code, found = report(consul, "check", f"-config-dir={tmp_path}")
+    assert "Bootstrap" not in str(found["Findings"]) and "migrate save" in found["NextStep"]
     assert (code, found["Ready"]) == (0, True), found
     assert any("statsite" in each["Message"] for each in found["Findings"])
 
@@ -156,7 +160,7 @@ def test_check_finds_secondaries_that_would_lose_their_tokens(consul):
     found = [
         (each["Severity"], each["Subjects"]) for each in report(consul, "check")[1]["Findings"] if each["Topic"] == "token-replication"
     ]
-    assert found == [("blocker", ["policies"]), ("blocker", ["stopped", "new", "failing"]), ("unchecked", ["down"])]
+    assert found == [("blocker", ["stopped", "new", "failing"]), ("unchecked", ["down"]), ("warning", ["policies"])]
 
 
 def test_check_names_the_real_cause_in_a_federation(consul, tmp_path):
@@ -176,7 +180,7 @@ def test_check_names_the_real_cause_in_a_federation(consul, tmp_path):
     text = run(consul, "migrate check", "-datacenter=dc2", f"-config-file={config}", token=MANAGEMENT).stdout
     assert "The agents of dc2 were not checked" in text and "node:read" not in text and "These files" not in text
     text = run(consul, "migrate check", token=token_with(consul.agent, 'acl = "write"')).stdout
-    assert "in this order: the primary, then the others" in text
+    assert "Next step" not in text, "the token hides which datacenter is the primary"
     text = run(consul, "migrate check", "-datacenter=dc2", token=token_with(consul.agent, 'acl = "write"', "second")).stdout
     assert "The agents of dc2 were not checked" in text and "node:read" not in text
 

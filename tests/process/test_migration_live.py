@@ -1,4 +1,4 @@
-"""Moves a live Consul datacenter to troupe and back, by deploy/docs/migration.md. $CONSUL names Consul's binary."""
+"""Moves a live Consul datacenter to troupe by hand, the servers before the clients, as in 0.12.0. $CONSUL names Consul's binary."""
 
 import collections
 import contextlib
@@ -26,7 +26,7 @@ from support.ports import free_port
 
 CONSUL = os.environ.get("CONSUL")
 pytestmark = [pytest.mark.consul, pytest.mark.safety]
-MIXED = "a troupe server can neither serve Consul's agents nor federate with them"
+MIXED = "a troupe server serves only the Consul servers of other datacenters"
 
 
 def eventually(condition, what):
@@ -104,12 +104,12 @@ def tls_of(folder):
 
 
 def stop_and_save(servers, token, after_step=lambda leader: None):
-    """Steps 1 to 4 of the guide's cut-over, with its commands. Returns the snapshot."""
+    """What `migrate save` automates. Returns the snapshot."""
     eventually(lambda: servers[0].cli(CONSUL, token, "operator", "raft", "list-peers").count(" true ") == 3, "three voters")
     (name,) = re.findall(r"^(\S+) .* leader ", servers[0].cli(CONSUL, token, "operator", "raft", "list-peers"), re.M)
     leader, first, second = sorted(servers, key=lambda each: each.name != name)
     environment = {"CONSUL_HTTP_ADDR": f"{HOST}:{leader.port}", "CONSUL_HTTP_TOKEN": token}
-    confirm, save, *_ = runbook.blocks("../migration.md", "Cut over")
+    confirm, save = "consul info", "consul snapshot save -stale consul.snap; consul info"
 
     first.kill()
     before = runbook.run(confirm, {"consul ": f"{CONSUL} "}, environment)
@@ -515,7 +515,6 @@ def replication_findings(host):
 
 @pytest.mark.timeout(600)
 def test_federated_datacenters_move_one_after_the_other(hosts, tmp_path):
-    """With -s, it prints the times of the guide's section on downtime."""
     dc1, dc2 = Site(hosts, "dc1", {"initial_management": ROOT}), Site(hosts, "dc2", {"replication": ROOT})
     primary, secondary = dc1.servers[0], dc2.servers[0]
     dc1.start(dc1)
@@ -525,7 +524,7 @@ def test_federated_datacenters_move_one_after_the_other(hosts, tmp_path):
     uncached = api(primary, "PUT", "acl/token", {"Policies": management})["SecretID"]
     dc2.start(dc1)
     for each in (primary, dc2.client):
-        assert replication_findings(each) == [("blocker", ["dc2"])]
+        assert replication_findings(each) == [("warning", ["dc2"])]
     for each in dc2.servers:
         each.config["acl"]["enable_token_replication"] = True
         each.kill()
@@ -534,12 +533,12 @@ def test_federated_datacenters_move_one_after_the_other(hosts, tmp_path):
     eventually(lambda: not replication_findings(primary), "token replication")
     local = api(secondary, "PUT", "acl/token", {"Local": True, "Policies": management})["SecretID"]
     (tmp_path / "root.pem").write_text(api(primary, "GET", "connect/ca/roots")["Roots"][0]["RootCert"])
-    assert "in this order: dc1, dc2." in secondary.cli(BINARY, ROOT, "migrate", "check")
+    assert "Servers of dc1: 3 on Consul" in secondary.cli(BINARY, ROOT, "migrate", "check")
 
     probes, steps, began = dc1.probes(dc2) | dc2.probes(dc1), {}, time.monotonic()
     try:
         dc1.move(steps)
-        eventually(lambda: MIXED in ask(primary, "GET", "/v1/kv/where?dc=dc2", ROOT).text, "the error naming Consul")
+        eventually(lambda: ask(primary, "GET", "/v1/kv/where?dc=dc2&raw", ROOT).text == "dc2", "a read from Consul")
         assert ask(dc2.client, "GET", "/v1/kv/where", uncached).status == 200
         for site, kind in itertools.product(("dc1", "dc2"), ("read", "write", "DNS")):
             probes[f"{site} {kind}"].wait_until_steady()

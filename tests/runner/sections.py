@@ -165,7 +165,7 @@ def release_jobs(slots, seed):
         options = ("-s", "-k", keyword)
         return Pytest(section=section, arguments=[TESTS / path], options=options, alone=True, live=True, **more)
 
-    go_tests = (*AGENT_AND_PYTHON, "prepare official")
+    go_tests = (*PROGRAMS, "prepare official")
     image_tools = (*AGENT_AND_PYTHON, "prepare kubernetes", "install buildah")
     return [
         *(part(f"upgrade-{old}", "upgrade", old, timeout=600, needs=(*AGENT_AND_PYTHON, f"build {old}")) for old in RELEASES),

@@ -42,20 +42,6 @@ using messages::errc;
 using messages::failure;
 using messages::result;
 
-result<void> fetch(const api_client& client, int into,
-                   const std::function<void()>& on_progress = nullptr) {
-  std::string broken;
-  const auto done = client.download("/v1/snapshot", [&](std::string_view piece) {
-    if (broken.empty() && !storage::write_all(into, piece))
-      broken = std::strerror(errno);
-    if (on_progress)
-      on_progress();
-  });
-  if (done && !broken.empty())
-    return failure{errc::io, "write: " + broken};
-  return done;
-}
-
 // -- save --------------------------------------------------------------------------------
 
 // "backup.snap" with "version,dc": "backup-1.22.7-dc1.snap".
@@ -84,8 +70,8 @@ result<std::string> with_parts(const api_client& client, const fs::path& file,
 
 result<messages::ArchiveFacts> save_to(const api_client& client, const std::string& file) {
   const std::string unverified = file + ".unverified";
-  auto facts = actors::snapshots::write_and_verify(unverified,
-                                                   [&](int into) { return fetch(client, into); });
+  auto facts = actors::snapshots::write_and_verify(
+      unverified, [&](int into) { return download_snapshot(client, into); });
   if (facts && ::rename(unverified.c_str(), file.c_str()) != 0) {
     const auto why = storage::file_failure(errno, "writing", file);
     std::error_code ignored;
@@ -220,7 +206,7 @@ void run_schedule(api_client client, actors::snapshots::schedule_settings settin
   const auto download = [&](int file) {
     const auto extend = [&waiting] { waiting.wait_at_most(download_stall_timeout); };
     extend();
-    return fetch(client, file, extend);
+    return download_snapshot(client, file, extend);
   };
   for (;;) {
     waiting.wait_at_most(runner.next_wait());

@@ -2,6 +2,7 @@
 
 #include <cerrno>
 #include <cstdio>
+#include <cstring>
 #include <memory>
 #include <utility>
 
@@ -77,6 +78,20 @@ messages::result<std::string> target_datacenter(const gateway::cli::api_client& 
 }
 
 }  // namespace
+
+messages::result<void> download_snapshot(const gateway::cli::api_client& client, int into,
+                                         const std::function<void()>& on_progress) {
+  std::string broken;
+  const auto done = client.download("/v1/snapshot", [&](std::string_view piece) {
+    if (broken.empty() && !storage::write_all(into, piece))
+      broken = std::strerror(errno);
+    if (on_progress)
+      on_progress();
+  });
+  if (done && !broken.empty())
+    return messages::failure{messages::errc::io, "write: " + broken};
+  return done;
+}
 
 messages::result<snapshot_source> open_snapshot_source(const std::string& file,
                                                        const gateway::cli::terminal& with,

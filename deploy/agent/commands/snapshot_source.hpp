@@ -25,6 +25,9 @@ struct snapshot_target {
   bool is_restored = false;
 };
 
+messages::result<void> download_snapshot(const gateway::cli::api_client& client, int into,
+                                         const std::function<void()>& on_progress = nullptr);
+
 // `file` may be a pipe. Prints the progress of a conversion, and its warnings.
 messages::result<snapshot_source> open_snapshot_source(const std::string& file,
                                                        const gateway::cli::terminal& with,

@@ -12,6 +12,7 @@
 #include "gateway/grpc/envoy_versions.hpp"
 #include "messages/error_reason.hpp"
 #include "messages/go_compat/go_quote.hpp"
+#include "messages/text/ascii.hpp"
 #include "messages/version.hpp"
 
 namespace troupe::agent::migrate {
@@ -55,7 +56,7 @@ void check_version(const std::string& version, const std::string& node, findings
               node);
 }
 
-// Between the primary's move and its own, a secondary can resolve only the tokens that it stores.
+// While the primary's servers switch, a secondary can resolve only the tokens that it stores.
 void check_token_replication(const api_client& client, const std::string& datacenter,
                              findings& found) {
   constexpr int acls_disabled = 401;
@@ -68,17 +69,19 @@ void check_token_replication(const api_client& client, const std::string& datace
     return found.add({severity::unchecked, "token-replication",
                       "Token replication was not checked: " +
                           (response ? "the response has no status" : response.error().detail),
-                      "Run the check again when these datacenters respond."},
+                      "Run the check again when these datacenters respond. Their troupe servers "
+                      "need -serve-consul-wan."},
                      datacenter);
   if (!bool_at(status, "Enabled"))
     return;  // a primary
   if (text_at(status, "ReplicationType") != "tokens")
-    return found.add({severity::blocker, "token-replication",
-                      "These secondary datacenters do not replicate tokens. From the primary's "
-                      "move until their own, they refuse every token that they have not cached.",
-                      "Before the primary moves, set acl.enable_token_replication and "
-                      "acl.tokens.replication on their servers, and restart those one at a time."},
-                     datacenter);
+    return found.add(
+        {severity::warning, "token-replication",
+         "These secondary datacenters do not replicate tokens. From the primary's move until their "
+         "replication resumes, they refuse every token that they have not cached.",
+         "Before the primary moves, set acl.enable_token_replication and "
+         "acl.tokens.replication on their servers, and restart those one at a time."},
+        datacenter);
   // Both times are RFC 3339 in UTC.
   const bool is_failing = text_at(status, "LastError") > text_at(status, "LastSuccess");
   const auto cause = is_failing ? text_at(status, "LastErrorMessage") : "";
@@ -93,26 +96,15 @@ void check_token_replication(const api_client& client, const std::string& datace
               datacenter);
 }
 
-void check_datacenters(const api_client& client, const object& settings, findings& found) {
+void check_datacenters(const api_client& client, findings& found) {
   const auto listed = client.expect<gateway::cli::string_list>("GET", "/v1/catalog/datacenters");
   if (!listed)
     return found.add({severity::unchecked, "datacenters", listed.error().detail,
                       "Run the check again when the agent reaches a server."});
-  const auto primary = text_at(settings, "PrimaryDatacenter");
-  auto order = listed->value;
-  std::ranges::stable_partition(order, [&](const auto& name) { return name == primary; });
-  if (order.size() <= 1)
+  if (listed->value.size() <= 1)
     return;
-  for (const auto& datacenter : order)
+  for (const auto& datacenter : listed->value)
     check_token_replication(client, datacenter, found);
-  if (order.front() != primary)
-    order = {"the primary", "then the others"};
-  found.add({severity::warning, "datacenters",
-             "Consul and troupe cannot federate. Requests and replication between datacenters "
-             "stop until both have moved.",
-             fmt::format(
-                 "Run this check in each before the first moves. Then move them in this order: {}.",
-                 fmt::join(order, ", "))});
 }
 
 void check_settings(const object& settings, findings& found) {
@@ -173,7 +165,7 @@ void check_envoy(const object& self, findings& found) {
                "their agent."});
 }
 
-messages::result<std::string> check_agent(const api_client& client, findings& found) {
+messages::result<object> read_agent(const api_client& client, findings& found) {
   const auto response =
       client.expect<boost::json::object>("GET", "/v1/agent/self", {}, {}, {200, 403});
   if (!response)
@@ -181,25 +173,24 @@ messages::result<std::string> check_agent(const api_client& client, findings& fo
   if (response->reason == messages::error_reason::token_not_found)
     return messages::failure{
         messages::errc::bad_request,
-        "Consul does not know the token; give the SecretID of a management token"};
+        "the agent does not know the token; give the SecretID of a management token"};
   if (const auto typed = gateway::cli::parse_object(response->body, self_example);
       !typed && response->status == 200)
     return gateway::cli::unreadable_response("GET", "/v1/agent/self", typed.error().detail);
-  const auto& self = response->value;
-  if (text_at(object_at(self, "Config"), "Revision").starts_with("troupe"))
-    return messages::failure{messages::errc::bad_request,
-                             "-http-addr is a troupe agent; it must name a Consul agent"};
-  const auto settings = object_at(self, "DebugConfig");
-  if (settings.empty())
+  if (object_at(response->value, "DebugConfig").empty())
     found.add({severity::unchecked, "agent",
                "The agent's edition, federation, TLS and Envoy settings were not checked: " +
                    (response->status == 403 ? response->body : "the response has no DebugConfig"),
                "Use a token with agent:read and operator:read."});
+  return response->value;
+}
+
+void check_agent(const api_client& client, const object& self, findings& found) {
+  const auto settings = object_at(self, "DebugConfig");
   check_settings(settings, found);
-  check_datacenters(client, settings, found);
+  check_datacenters(client, found);
   if (bool_at(settings, "ConnectEnabled") || self.contains("xDS"))
     check_envoy(self, found);
-  return text_at(object_at(self, "Config"), "Datacenter");
 }
 
 void check_members(const api_client& client, std::set<std::string> expected, findings& found) {
@@ -236,9 +227,11 @@ void check_configuration(const messages::result<agent_config>& config,
                fmt::format("These files are for datacenter {}, but {} was checked.",
                            config->datacenter, datacenter),
                "Give the files of that datacenter, unless a flag sets the agent's datacenter."});
-  for (const auto& warning : config->warnings)
-    found.add({severity::warning, "configuration", warning,
-               "Remove or correct the setting, unless nothing depends on it."});
+  for (const auto& warning : config->warnings) {
+    if (!messages::folded(warning).starts_with("bootstrap"))  // the move needs those settings
+      found.add({severity::warning, "configuration", warning,
+                 "Remove or correct the setting, unless nothing depends on it."});
+  }
   if (config->leave_on_terminate)
     found.add({severity::note, "configuration",
                "This agent leaves on SIGTERM, which ends the sessions of its node.",

@@ -128,41 +128,31 @@ void check_service(const messages::NodeService& service, findings& found) {
     check_mesh_message(service.proxy(), subject, found);
 }
 
-template <class Table>
-std::optional<typename Table::value> row_of(const saved_state& state) {
-  if (state.where().first != Table::slot)
-    return std::nullopt;
-  typename Table::value row;
-  state.read(row);
-  return row;
-}
-
 void check_record(const saved_state& state, std::set<std::string>& agents, findings& found) {
-  if (const auto service = row_of<storage::service_table>(state))
+  if (const auto service = state.row<storage::service_table>())
     check_service(*service, found);
-  if (const auto check = row_of<storage::check_table>(state)) {
+  if (const auto check = state.row<storage::check_table>()) {
     check_health_check(*check, found);
     if (check->check_id() == "serfHealth" && check->status() == "passing")
       agents.insert(check->node());
   }
-  if (const auto entry = row_of<storage::config_entry_table>(state)) {
+  if (const auto entry = state.row<storage::config_entry_table>()) {
     namespace entries = messages::config_entries;
     entries::with_definition(*entry, [&](const auto& definition) {
       check_mesh_message(definition, entries::kind_of(*entry) + "/" + entries::name_of(*entry),
                          found);
     });
   }
-  if (const auto method = row_of<storage::acl_auth_method_table>(state);
+  if (const auto method = state.row<storage::acl_auth_method_table>();
       method && method->type() != "jwt" && method->type() != "kubernetes")
     found.add({severity::blocker, "auth-methods",
                "Auth methods of the type " + method->type() + " are not supported.",
                "Move their logins to a jwt or kubernetes method, and delete them."},
               method->name());
-  if (const auto session = row_of<storage::session_table>(state);
-      session && !session->ttl().empty())
+  if (const auto session = state.row<storage::session_table>(); session && !session->ttl().empty())
     found.add({severity::note, "sessions",
-               "Sessions with a TTL cannot be renewed during the cut-over. Their holders may give "
-               "up their locks.",
+               "Sessions with a TTL cannot be renewed during the cut-over. A holder with a short "
+               "timeout may give up its lock.",
                "Pause what fails over on a lost lock, such as Patroni."},
               session->node() + "/" + session->name());
 }
@@ -182,23 +172,15 @@ void check_health_check(const messages::HealthCheck& check, findings& found) {
               subject);
 }
 
-std::set<std::string> check_stored_data(const gateway::cli::api_client& client, findings& found,
-                                        const gateway::cli::terminal& with) {
+messages::result<std::set<std::string>> check_stored_data(saved_state& state, findings& found) {
   std::set<std::string> agents;
-  auto state = saved_state::download(client, with);
-  auto read = state ? messages::result<void>() : state.error();
-  if (state && state->conversion())
-    check_conversion(*state->conversion(), found);
-  else if (state)
-    found.add({severity::blocker, "snapshot", "These servers run troupe, not Consul.",
-               "Give -http-addr the address of a Consul agent."});
-  for (; read && !state->at_end(); read = state->advance())
-    check_record(*state, agents, found);
-  if (!read)
-    found.add({severity::unchecked, "snapshot",
-               "The catalog, config entries, ACLs, peerings and the CA were not checked: " +
-                   read.error().detail,
-               "Run the check again with a management token, while the servers have a leader."});
+  if (const auto& report = state.conversion())
+    check_conversion(*report, found);
+  while (!state.at_end()) {
+    check_record(state, agents, found);
+    if (const auto read = state.advance(); !read)
+      return read.error();
+  }
   return agents;
 }
 

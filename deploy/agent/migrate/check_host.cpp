@@ -148,12 +148,7 @@ class host_check {
 
   m::result<bool> may_write_by_agent(const std::string& token, const char* resource,
                                      const std::string& name) const {
-    cli::api_client client;
-    m::go_flags flags;
-    client.add_flags(flags);
-    client = client_;
-    if (const auto parsed = flags.parse({"-token-file=", "-token=" + token}); !parsed)
-      return parsed.error();
+    const auto client = with_flags(client_, {"-token-file=", "-token=" + token});
     const json::object wanted{{"Resource", resource}, {"Segment", name}, {"Access", "write"}};
     const auto response =
         client.expect<cli::object_list>("POST", "/v1/internal/acl/authorize", {},

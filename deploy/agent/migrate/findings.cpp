@@ -49,13 +49,33 @@ std::string findings::render(const char* scope, const char* goal, boost::json::a
                      is_ready() ? "Ready" : "Not ready", goal, totals[0], totals[1], totals[2]);
 }
 
-void findings::print(bool as_json, const gateway::cli::terminal& with) const {
-  boost::json::array list;
-  const auto text = render("datacenter", "migrate", list);
+void findings::show(boost::json::object report, const std::string& text, bool as_json,
+                    const gateway::cli::terminal& with) const {
+  report["Stage"] = boost::json::array(stage.begin(), stage.end());
+  report["NextStep"] = next_step;
   if (as_json)
-    return gateway::cli::show_json(
-        boost::json::value(boost::json::object{{"Ready", is_ready()}, {"Findings", list}}), with);
+    return gateway::cli::show_json(boost::json::value(std::move(report)), with);
+  if (!stage.empty())
+    with.out(fmt::format("{}\n\n", fmt::join(stage, "\n")));
   with.out(text);
+}
+
+void findings::print(bool as_json, const gateway::cli::terminal& with, const char* goal) const {
+  boost::json::array list;
+  auto text = render("datacenter", goal, list);
+  if (!next_step.empty())
+    text += fmt::format("\nNext step{}: {}\n", is_ready() ? "" : ", once it is ready", next_step);
+  show({{"Ready", is_ready()}, {"Findings", list}}, text, as_json, with);
+}
+
+gateway::cli::api_client with_flags(const gateway::cli::api_client& client,
+                                    const std::vector<std::string>& flags) {
+  gateway::cli::api_client changed;
+  messages::go_flags parser;
+  changed.add_flags(parser);
+  changed = client;
+  messages::ensure(parser.parse(flags).has_value());
+  return changed;
 }
 
 void findings::print_for_host(const findings& datacenter, const std::vector<std::string>& paths,
@@ -63,16 +83,13 @@ void findings::print_for_host(const findings& datacenter, const std::vector<std:
   boost::json::array list;
   const auto own = render("host", "switch this host", list);
   const auto later = datacenter.render("datacenter", "move the servers", list);
-  if (as_json)
-    return gateway::cli::show_json(
-        boost::json::value(boost::json::object{
-            {"Ready", is_ready()}, {"DatacenterReady", datacenter.is_ready()}, {"Findings", list}}),
-        with);
-  with.out(
+  datacenter.show(
+      {{"Ready", is_ready()}, {"DatacenterReady", datacenter.is_ready()}, {"Findings", list}},
       fmt::format("== Later, to move the servers (this host can switch before)\n\n{}\n"
                   "== This host, under Consul's servers\n\n{}",
-                  later, own));
-  if (!all_.empty() && all_.begin()->first.level == severity::blocker)
+                  later, own),
+      as_json, with);
+  if (as_json || (!all_.empty() && all_.begin()->first.level == severity::blocker))
     return;
   std::string flags;
   for (std::error_code ignored; const auto& path : paths)

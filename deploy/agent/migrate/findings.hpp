@@ -36,12 +36,19 @@ class findings {
   void add(const finding& what, const std::string& subject = {});
   // Nothing blocks, and every check ran.
   bool is_ready() const;
-  void print(bool as_json, const gateway::cli::terminal& with) const;
+  bool empty() const { return all_.empty(); }
+  void print(bool as_json, const gateway::cli::terminal& with, const char* goal = "migrate") const;
   // For one client's findings. Those of the `datacenter` do not block it.
   void print_for_host(const findings& datacenter, const std::vector<std::string>& paths,
                       bool as_json, const gateway::cli::terminal& with) const;
 
+  // Where the migration stands, and what follows once nothing blocks.
+  std::vector<std::string> stage;
+  std::string next_step;
+
  private:
+  void show(boost::json::object report, const std::string& text, bool as_json,
+            const gateway::cli::terminal& with) const;
   // Returns them as text, which ends with whether they allow `goal`.
   std::string render(const char* scope, const char* goal, boost::json::array& list) const;
 
@@ -52,12 +59,17 @@ class findings {
   std::map<finding, subjects> all_;
 };
 
-// Returns the nodes whose agents are alive according to the catalog.
-std::set<std::string> check_stored_data(const gateway::cli::api_client& client, findings& found,
-                                        const gateway::cli::terminal& with);
-// Returns the agent's datacenter, or "" if the token hides it. Fails only if the agent cannot be
-// reached, or is not Consul.
-messages::result<std::string> check_agent(const gateway::cli::api_client& client, findings& found);
+gateway::cli::api_client with_flags(const gateway::cli::api_client& client,
+                                    const std::vector<std::string>& flags);
+
+class saved_state;
+// Of Consul's servers. Returns the nodes whose agents are alive according to the catalog.
+messages::result<std::set<std::string>> check_stored_data(saved_state& state, findings& found);
+// The response of /v1/agent/self, which is empty if the token hides it.
+messages::result<boost::json::object> read_agent(const gateway::cli::api_client& client,
+                                                 findings& found);
+void check_agent(const gateway::cli::api_client& client, const boost::json::object& self,
+                 findings& found);
 void check_members(const gateway::cli::api_client& client, std::set<std::string> expected,
                    findings& found);
 void check_configuration(const messages::result<agent_config>& config,

@@ -1,13 +1,17 @@
-// migrate check, migrate verify.
+// The migrate commands.
 #include <algorithm>
 #include <array>
 #include <map>
 
+#include <boost/algorithm/string/replace.hpp>
 #include <boost/json.hpp>
 #include <fmt/format.h>
 
 #include "deploy/agent/commands/commands.hpp"
+#include "deploy/agent/migrate/check_step.hpp"
 #include "deploy/agent/migrate/compare.hpp"
+#include "deploy/agent/migrate/export/export_files.hpp"
+#include "deploy/agent/migrate/final_snapshot.hpp"
 #include "deploy/agent/migrate/findings.hpp"
 #include "deploy/agent/node/preflight.hpp"
 #include "gateway/cli/command_context.hpp"
@@ -26,47 +30,144 @@ namespace cli = gateway::cli;
 constexpr int exit_with_findings = 2;
 constexpr const char* scratch_help = "Directory for temporary copies of the snapshots.";
 
+constexpr const char* unsupported_version =
+    "-consul-version must be 1.14. Later versions of Consul can upgrade from its format.";
+
+bool is_export_version(std::string_view version) {
+  return version == "1.14" || version.starts_with("1.14.");
+}
+
 int run_check(cli::command_context& ctx) {
-  std::vector<std::string> paths;
-  ctx.flags
-      .add("config-dir", &paths, "Directory of an agent's configuration files. May be repeated.")
-      .add("config-file", &paths, "Configuration file of an agent. May be repeated.")
+  step_options options;
+  std::string version;
+  options.add_flags(ctx.flags);
+  ctx.flags.add("consul-version", &version, "Check the way back to this version of Consul: 1.14.")
       .variable("TMPDIR", scratch_help);
   ctx.add_format_flag();
   if (const auto done = ctx.parse())
     return *done;
   if (!ctx.flags.rest().empty())
     return ctx.usage_error("This command takes no arguments.");
-  findings found;
-  const auto local = check_agent(ctx.client, found);
-  if (!local)
-    return cli::failed_request(ctx, "Error querying Consul", local.error());
-  const auto datacenter = ctx.client.datacenter().empty() ? *local : ctx.client.datacenter();
-  auto nodes = check_stored_data(ctx.client, found, ctx);
-  if (datacenter == *local)
-    check_members(ctx.client, std::move(nodes), found);
-  else
-    found.add({severity::unchecked, "agent", "The agents of " + datacenter + " were not checked.",
-               "Run the check against an agent of that datacenter, with agent:read."});
-  if (paths.empty()) {
-    found.add({severity::note, "configuration", "No configuration files were given.",
-               "Run the check with -config-dir on each kind of host."});
-  } else if (const auto config = preflight(paths, {}, consul_state::allowed);
-             config && datacenter == *local && is_local_client(*config)) {
-    findings host;
-    check_configuration(config, datacenter, host);
-    check_host(ctx.client, *config, host);
-    host.print_for_host(found, paths, ctx.is_json(), ctx);
-    return host.is_ready() ? 0 : exit_with_findings;
-  } else {
-    check_configuration(config, datacenter, found);
-    if (config && !config->server)
+  options.goes_back = !version.empty();
+  if (options.goes_back && !is_export_version(version))
+    return ctx.usage_error(unsupported_version);
+  auto report = check_next_step(ctx, options);
+  if (!report)
+    return cli::failed_request(ctx, "Error querying Consul", report.error());
+  auto& found = report->found;
+  if (options.goes_back && report->servers_are_consul)
+    found.next_step =
+        "none for these servers, which run Consul. Move other datacenters back, and then restart "
+        "the clients with Consul.";
+  const bool has_files = !options.paths.empty() && report->servers_are_consul;
+  if (const auto config =
+          has_files ? preflight(options.paths, {}, consul_state::allowed) : messages::failure{};
+      config && !config->server) {
+    if (report->is_local && report->agent_is_consul && is_local_client(*config)) {
+      findings host;
+      check_configuration(config, report->datacenter, host);
+      check_host(ctx.client, *config, host);
+      host.print_for_host(found, options.paths, ctx.is_json(), ctx);
+      return host.is_ready() ? 0 : exit_with_findings;
+    }
+    check_configuration(config, report->datacenter, found);
+    if (report->agent_is_consul)
       found.add({severity::note, "configuration",
                  "This client was not checked for running under Consul's servers.",
                  "Run the check on its host, without -datacenter."});
   }
-  found.print(ctx.is_json(), ctx);
+  found.print(ctx.is_json(), ctx,
+              report->servers_are_consul ? "migrate"
+              : options.goes_back        ? "move back"
+                                         : "go on");
   return found.is_ready() ? 0 : exit_with_findings;
+}
+
+int run_save(cli::command_context& ctx) {
+  step_options step{.paths = {}, .goes_back = true};
+  save_options options;
+  bool force = false;
+  step.add_flags(ctx.flags);
+  ctx.flags
+      .add("stop", &options.stop_command,
+           "Shell command that kills one server, with its node name as $1 and its IP address as "
+           "$2. Default: wait for you to do it.")
+      .add("timeout", &options.timeout, "Time to wait for the servers to stop.")
+      .add("force", &force,
+           "Go on despite what `migrate check` finds. The snapshot must still be final.")
+      .variable("TMPDIR", scratch_help);
+  if (const auto done = ctx.parse())
+    return *done;
+  if (ctx.flags.rest().size() != 1 || ctx.flags.rest().front().empty() ||
+      !ctx.client.datacenter().empty())
+    return ctx.usage_error("Give one FILE, and no -datacenter.");
+  options.file = ctx.flags.rest().front();
+  std::string next;
+  options.check = [&]() -> messages::result<void> {
+    const auto report = check_next_step(ctx, step);
+    if (!report)
+      return report.error();
+    next = report->after_save;
+    if (report->has_snapshot && (force || (report->found.is_ready() && report->servers_are_next)))
+      return {};
+    report->found.print(false, ctx);
+    return messages::failure{messages::errc::failed,
+                             report->has_snapshot
+                                 ? "these servers are not ready to move; see above, or give -force"
+                                 : "cannot read a snapshot; see above"};
+  };
+  if (const auto saved = save_final_snapshot(ctx, options); !saved)
+    return cli::failed_request(ctx, "Error saving the final snapshot", saved.error());
+  ctx.out(
+      fmt::format("All servers have stopped, and {} has every acknowledged write. It is outdated "
+                  "if they start again.\n{}\n",
+                  options.file, boost::algorithm::replace_all_copy(next, "FILE", options.file)));
+  return 0;
+}
+
+int run_export(cli::command_context& ctx) {
+  std::string version;
+  std::string output;
+  std::string directory;
+  bool accepts_loss = false;
+  ctx.flags.add("consul-version", &version, "Version of Consul that will read it: 1.14. Required.")
+      .add("output", &output, "Snapshot file to write, for `consul snapshot restore`.")
+      .add("data-dir", &directory, "Data directory of a stopped server, for Consul to start from.")
+      .add("accept-loss", &accepts_loss, "Leave out what Consul cannot hold.");
+  if (const auto done = ctx.parse_without_client())
+    return *done;
+  if (ctx.flags.rest().size() != 1 || output.empty() == directory.empty())
+    return ctx.usage_error("Give either -output or -data-dir, and then one SNAPSHOT.");
+  if (!is_export_version(version))
+    return ctx.usage_error(unsupported_version);
+  auto source = saved_state::open(ctx.flags.rest().front(), ctx);
+  if (source && source->conversion())
+    return cli::wrong_usage(ctx, "this is a snapshot of Consul already");
+  findings found;
+  const auto state = source ? export_state(*source, accepts_loss, found) : source.error();
+  if (!state)
+    return cli::failed_request(ctx, "Error reading the snapshot", state.error());
+  if (!found.empty())
+    found.print(false, ctx, "export");
+  if (!found.is_ready()) {
+    ctx.err("Nothing was written.\n");
+    return exit_with_findings;
+  }
+  if (!output.empty()) {
+    if (const auto written = write_consul_snapshot(*state, output); !written)
+      return cli::failed_request(ctx, "Error exporting", written.error());
+    ctx.out(fmt::format("Wrote {} for `consul snapshot restore`\n", output));
+    return 0;
+  }
+  const auto aside = write_consul_directory(*state, directory);
+  if (!aside)
+    return cli::failed_request(ctx, "Error exporting", aside.error());
+  ctx.out(fmt::format("Consul can start from {}. Its voters:\n", directory));
+  for (const auto& voter : state->voters)
+    ctx.out(fmt::format("  {}  {}  {}\n", voter.node(), voter.address(), voter.id()));
+  if (!aside->empty())
+    ctx.out(fmt::format("The earlier state is in {}\n", *aside));
+  return 0;
 }
 
 // The flags of a second API client, named -consul-*.
@@ -160,7 +261,9 @@ int run_verify(cli::command_context& ctx) {
   std::string file;
   std::uint64_t listed_max = 20;
   snapshot_target target{&ctx.client};
-  ctx.flags.add("snapshot", &file, "Consul snapshot file to compare with.")
+  ctx.flags
+      .add("snapshot", &file,
+           "Snapshot file to compare with: Consul's, or after a move back troupe's.")
       .add("from-datacenter", &target.renamed_from,
            "Consul's name of the datacenter, if the restore renamed it.")
       .add("list", &listed_max, "Differences to list of each kind and change. All are counted.")
@@ -172,14 +275,18 @@ int run_verify(cli::command_context& ctx) {
   if (!ctx.flags.rest().empty() || file.empty() != consul.has_address())
     return ctx.usage_error("Give either -snapshot or -consul-http-addr.");
   auto after = saved_state::download(ctx.client, ctx);
-  if (after && after->conversion())
+  if (after && after->conversion() && file.empty())
     return cli::wrong_usage(ctx, "-http-addr is a Consul agent; it must name a troupe agent");
   if (!after)
     return cli::failed_request(ctx, "Not verified: error reading troupe's data", after.error());
   auto before = file.empty() ? consul.download(target, ctx) : saved_state::open(file, ctx, target);
   if (!before)
     return cli::failed_request(ctx, "Not verified: error reading Consul's data", before.error());
-  if (!before->conversion())
+  if (before->conversion() && after->conversion())
+    return cli::wrong_usage(
+        ctx,
+        "-http-addr is a Consul agent; it must name a troupe agent, unless -snapshot is troupe's");
+  if (!before->conversion() && !after->conversion())
     return cli::wrong_usage(
         ctx, file.empty() ? "-consul-http-addr is a troupe agent; it must name a Consul agent"
                           : "-snapshot is a snapshot of troupe; it must be one of Consul");
@@ -196,10 +303,12 @@ int run_verify(cli::command_context& ctx) {
 
 std::vector<gateway::cli::command> migrate_commands() {
   return {
-      {"migrate check", "Report what would not carry over from Consul", "[options]",
-       "Reads a running Consul's settings, members and a snapshot, and optionally an agent's "
-       "configuration files. Reports what troupe does not support, each with a remedy. It changes "
-       "nothing, but the snapshot needs a management token.\n\n"
+      {"migrate check", "Report where a migration stands, and what would stop its next step",
+       "[options]",
+       "Reads an agent's settings, the members and a snapshot, and optionally configuration files. "
+       "Reports what would not carry over, each with a remedy, and prints the next step. With "
+       "-consul-version it checks the way back. It changes nothing, but the snapshot needs a "
+       "management token.\n\n"
        "On a client's host, with its configuration, it also probes the servers' RPC port, and "
        "reports whether troupe can replace that one agent. Only this part then decides the exit "
        "code, and it needs no management token.\n\n"
@@ -207,6 +316,21 @@ std::vector<gateway::cli::command> migrate_commands() {
        "migration and every check ran, with 2 if not, and with 1 on an error.",
        "$0 migrate check -config-dir=/etc/consul.d\n$0 migrate check -format=json",
        migrate::run_check},
+      {"migrate export", "Convert a snapshot for Consul", "[options] SNAPSHOT",
+       "Writes a snapshot of troupe as one that Consul restores, or into a data directory that "
+       "Consul starts from. There it moves troupe's state aside, and deletes nothing.\n\nIt lists "
+       "what Consul cannot hold, and exits with 2 unless that is accepted. It never widens access.",
+       "$0 migrate export -consul-version=1.14 -output=consul.snap back.snap\n$0 migrate export "
+       "-consul-version=1.14 -data-dir=/opt/consul back.snap",
+       migrate::run_export},
+      {"migrate save", "Stop the servers and save their final snapshot", "[options] FILE",
+       "Run it on the leader, of Consul or troupe, with a management token. It runs `migrate "
+       "check`, and then has the servers stopped in a safe order. It writes FILE only if all have "
+       "stopped and no write was acknowledged after the snapshot.\n\nAfter a failure, start the "
+       "stopped servers and run it again.",
+       "$0 migrate save final.snap\n$0 migrate save -stop='ssh $2 pkill -KILL -x consul' "
+       "final.snap",
+       migrate::run_save},
       {"migrate verify", "Compare troupe's data with Consul's", "[options]",
        "Compares a datacenter of troupe with a Consul snapshot or a running Consul, and lists the "
        "differences by kind and name, without values or secrets. It needs a management token. "

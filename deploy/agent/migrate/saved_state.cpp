@@ -1,7 +1,5 @@
 #include "deploy/agent/migrate/saved_state.hpp"
 
-#include <cerrno>
-#include <cstring>
 #include <filesystem>
 
 #include "messages/ensure.hpp"
@@ -44,11 +42,7 @@ result<saved_state> saved_state::download(const gateway::cli::api_client& client
   const auto file = actors::nameless_file::make(scratch);
   if (!file)
     return file.error();
-  std::string broken;
-  const auto done = client.download("/v1/snapshot", [&](std::string_view piece) {
-    if (broken.empty() && !storage::write_all(file->descriptor(), piece))
-      broken = std::strerror(errno);
-  });
+  const auto done = download_snapshot(client, file->descriptor());
   if (!done && done.error().reason == messages::error_reason::token_not_found)
     return failure{errc::forbidden,
                    "use Consul's management token, also for troupe, whose own tokens a restore "
@@ -59,8 +53,7 @@ result<saved_state> saved_state::download(const gateway::cli::api_client& client
                    "saving a snapshot needs a token with acl = \"write\": " + done.error().detail};
   if (!done)
     return done.error();
-  if (!broken.empty())
-    return failure{errc::io, "writing in " + scratch.string() + ": " + broken};
+
   // The reader has its own descriptor, which keeps the file.
   return open(file->path(), with, target);
 }

@@ -34,6 +34,8 @@ class saved_state {
     return source_.consul;
   }
 
+  const messages::ArchiveFacts& facts() const { return reader_->facts(); }
+
   bool at_end() const { return !rows_; }
   messages::result<void> advance();
 
@@ -43,6 +45,15 @@ class saved_state {
   const std::string& bytes() const { return rows_->rows(row_).value(); }
   // `into` has the table's type.
   void read(google::protobuf::Message& into) const;
+  // Unset: it is of another table.
+  template <class Table>
+  std::optional<typename Table::value> row() const {
+    if (slot_ != Table::slot)
+      return std::nullopt;
+    typename Table::value found;
+    read(found);
+    return found;
+  }
 
  private:
   saved_state(snapshot_source source, std::unique_ptr<storage::archive_reader> reader)

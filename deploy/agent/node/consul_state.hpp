@@ -16,7 +16,8 @@ inline messages::result<void> refuse_consuls_state(const std::filesystem::path& 
   const auto theirs = data_dir / "raft";
   std::error_code ignored;
   const bool is_consuls = std::filesystem::exists(theirs / "raft.db", ignored) ||
-                          std::filesystem::exists(theirs / "wal", ignored);
+                          std::filesystem::exists(theirs / "wal", ignored) ||
+                          std::filesystem::exists(theirs / "snapshots", ignored);
   if (!is_consuls || std::filesystem::exists(data_dir / "log", ignored))
     return {};
   return messages::failure{

@@ -113,6 +113,8 @@ COMMANDS = {
     "services register": file_of(lambda f: {"service": bodies.agent_service(f)}),
     "services update": lambda f, _: [b"-id=" + f.text(), b"-add-tag=" + f.text()],
     "session create": texts, "session destroy": texts, "session list": texts, "session read": texts, "session renew": texts,
+    "migrate export": lambda f, home: [b"-consul-version=1.14", b"-output", os.fsencode(home / "exported"), *file_of(configuration)(f, home)],
+    "migrate save": lambda _, home: [b"-timeout=1ms", os.fsencode(home / "final")],
     "migrate check": texts, "migrate verify": lambda f, home: [b"-snapshot", *file_of(configuration)(f, home)],
     "snapshot agent": None,  # goes on until it is ended: see test_snapshots.py
     "snapshot decode": file_of(configuration), "snapshot inspect": file_of(configuration), "snapshot restore": file_of(configuration),

@@ -1,0 +1,356 @@
+#include "deploy/agent/migrate/check_step.hpp"
+
+#include <filesystem>
+#include <map>
+#include <set>
+
+#include <boost/json.hpp>
+#include <fmt/format.h>
+
+#include "deploy/agent/migrate/export/exporter.hpp"
+#include "deploy/agent/node/preflight.hpp"
+#include "gateway/cli/commands/system_program.hpp"
+#include "gateway/cli/json_text.hpp"
+#include "messages/cluster/consul_member.hpp"
+
+namespace troupe::agent::migrate {
+
+namespace {
+
+namespace cli = gateway::cli;
+
+// The live agents of one role in one datacenter.
+struct agent_programs {
+  std::vector<std::string> consul;
+  std::vector<std::string> troupe;
+  std::vector<std::string> closed_to_consul;  // troupe servers without serve_consul_wan
+
+  void add(const messages::Member& member) {
+    const bool is_consul = messages::runs_consul(member);
+    (is_consul ? consul : troupe).push_back(member.name());
+    if (!is_consul && !member.tags().contains(messages::serves_consul_tag))
+      closed_to_consul.push_back(member.name());
+  }
+  std::string text() const {
+    return fmt::format("{} on Consul, {} on troupe", consul.size(), troupe.size());
+  }
+};
+
+class step_check {
+ public:
+  step_check(const cli::command_context& ctx, const step_options& options, step_report& report)
+      : ctx_(ctx), options_(options), report_(report), found_(report.found) {}
+
+  void run(const boost::json::object& self) {
+    const auto own = cli::object_at(self, "Config");
+    const auto& named = ctx_.client.datacenter();
+    settings_ = cli::object_at(self, "DebugConfig");
+    primary_ = cli::text_at(settings_, "PrimaryDatacenter");
+    is_server_ = cli::bool_at(own, "Server");
+    report_.datacenter = named.empty() ? cli::text_at(own, "Datacenter") : named;
+    report_.is_local = report_.datacenter == cli::text_at(own, "Datacenter");
+    report_.agent_is_consul = !cli::text_at(own, "Revision").starts_with("troupe");
+    read_programs();
+    auto nodes = check_data();
+    if (report_.servers_are_consul)
+      check_agent(ctx_.client, self, found_);
+    if (!report_.is_local)
+      found_.add({severity::unchecked, "agent", "The agents of " + named + " were not checked.",
+                  "Run the check against an agent of that datacenter, with agent:read."});
+    else if (report_.servers_are_consul)
+      check_members(ctx_.client, std::move(nodes), found_);
+    check_federation();
+    check_server_files();
+    if (!self.empty() && report_.is_local)
+      found_.next_step = next_step();
+    report_.after_save = after_save();
+  }
+
+ private:
+  bool moves() const { return report_.servers_are_consul || options_.goes_back; }
+  bool is_primary() const { return primary_.empty() || primary_ == report_.datacenter; }
+
+  std::vector<messages::Member> live_members(cli::api_client::parameters pool) {
+    const auto response =
+        ctx_.client.quiet().expect<cli::object_list>("GET", "/v1/agent/members", std::move(pool));
+    if (!response)
+      found_.add({severity::unchecked, "members",
+                  "The agents' programs were not checked: " + response.error().detail,
+                  "Use a token with node:read on all nodes."});
+    std::vector<messages::Member> members;
+    for (const auto& each : response ? response->value : cli::object_list()) {
+      if (cli::number_at(each, "Status") != "1")
+        continue;
+      auto& member = members.emplace_back();
+      member.set_name(cli::text_at(each, "Name"));
+      for (const auto tags = cli::object_at(each, "Tags"); const auto& tag : tags)
+        (*member.mutable_tags())[std::string(tag.key())] = cli::text_at(tags, tag.key());
+    }
+    return members;
+  }
+
+  void read_programs() {
+    if (!report_.is_local || report_.datacenter.empty())
+      return;
+    for (const auto& member : live_members({}))
+      (messages::tag_of(member, "role") == "consul" ? servers_ : clients_).add(member);
+    for (const auto& member :
+         is_server_ ? live_members({{"wan", "1"}}) : std::vector<messages::Member>())
+      others_[messages::tag_of(member, "dc")].add(member);
+    servers_.closed_to_consul = others_[report_.datacenter].closed_to_consul;
+    others_.erase(report_.datacenter);
+    found_.stage = {fmt::format("Clients of {}: {}", report_.datacenter, clients_.text()),
+                    fmt::format("Servers of {}: {}", report_.datacenter, servers_.text())};
+    for (const auto& [name, servers] : others_)
+      found_.stage.push_back(fmt::format("Servers of {}: {}", name, servers.text()));
+    if (!servers_.consul.empty() && !servers_.troupe.empty())
+      found_.add({severity::blocker, "servers", "This datacenter has servers of both programs.",
+                  "Finish the switch on each server, or stop those that do not belong to it."});
+  }
+
+  std::set<std::string> check_data() {
+    auto state = saved_state::download(ctx_.client, ctx_);
+    report_.servers_are_consul = state ? state->conversion().has_value()
+                                       : report_.agent_is_consul || !servers_.consul.empty();
+    messages::result<std::set<std::string>> nodes = std::set<std::string>();
+    if (!state) {
+      nodes = state.error();
+    } else if (report_.servers_are_consul) {
+      nodes = check_stored_data(*state, found_);
+    } else if (options_.goes_back) {
+      const auto exported = export_state(*state, options_.accepts_loss, found_);
+      if (exported)
+        check_voters(*exported);
+      else
+        nodes = exported.error();
+    }
+    report_.has_snapshot = nodes.has_value();
+    if (nodes)
+      return *std::move(nodes);
+    found_.add({severity::unchecked, "snapshot",
+                "The catalog, config entries, ACLs, peerings and the CA were not checked: " +
+                    nodes.error().detail,
+                "Run the check again with a management token, while the servers have a leader."});
+    return {};
+  }
+
+  void check_voters(const exported_state& state) {
+    const finding wrong{
+        severity::blocker, "servers",
+        "The export takes its voters from the service \"consul\", which does not match the live "
+        "servers.",
+        "Wait until the servers are healthy, and deregister other instances of it."};
+    if (state.voters.empty())
+      found_.add(wrong);
+    for (const auto& voter : state.voters) {
+      if (!found_.stage.empty() && std::ranges::count(servers_.troupe, voter.node()) == 0)
+        found_.add(wrong, voter.node());
+    }
+  }
+
+  // The other datacenters that have servers of that program.
+  std::vector<std::string> datacenters_on(std::vector<std::string> agent_programs::*program) const {
+    std::vector<std::string> names;
+    for (const auto& [name, servers] : others_) {
+      if (!(servers.*program).empty())
+        names.push_back(name);
+    }
+    return names;
+  }
+
+  void check_federation() {
+    const auto require_open = [&](const agent_programs& servers) {
+      for (const auto& name : servers.closed_to_consul)
+        found_.add({severity::blocker, "datacenters",
+                    "These troupe servers refuse the Consul servers of other datacenters.",
+                    "Restart them with -serve-consul-wan, one at a time."},
+                   name);
+    };
+    const bool has_consul = !datacenters_on(&agent_programs::consul).empty();
+    for (const auto& [name, servers] : others_) {
+      if (has_consul || (moves() && !report_.servers_are_consul))
+        require_open(servers);
+    }
+    if (has_consul && !moves())
+      require_open(servers_);
+    if (report_.servers_are_consul ? has_consul
+                                   : moves() && !datacenters_on(&agent_programs::troupe).empty())
+      found_.add({severity::warning, "datacenters",
+                  "Consul's agents cannot stream from a troupe datacenter, so their blocking and "
+                  "cached health reads of it fail.",
+                  "Switch the clients of all datacenters first, and set use_streaming_backend = "
+                  "false on the agents that stay on Consul."});
+  }
+
+  void check_server_files() {
+    if (options_.paths.empty())
+      return found_.add(
+          {severity::note, "configuration", "No configuration files were given.",
+           "Run the check with -config-dir on each server, and on each kind of client."});
+    const auto config = preflight(options_.paths, {}, consul_state::allowed);
+    if (config && !config->server && report_.servers_are_consul)
+      return;
+    if (!config || report_.servers_are_consul)
+      check_configuration(config, report_.datacenter, found_);
+    if (!config || !moves())
+      return;
+    if (report_.servers_are_consul)
+      check_start_from_snapshot(*config);
+    else
+      check_start_of_consul(*config);
+    if (config->server && config->acl.enabled && !is_primary() &&
+        config->acl.tokens.replication.empty() && !config->acl.enable_token_persistence)
+      found_.add({severity::blocker, "tokens",
+                  "The replication token would be lost at the restart.",
+                  "Set acl.tokens.replication."});
+  }
+
+  void check_start_from_snapshot(const agent_config& config) {
+    const auto servers = std::ssize(servers_.consul);
+    if (!config.bootstrap && config.bootstrap_expect == 0)
+      found_.add({severity::blocker, "configuration",
+                  "A start from a snapshot requires bootstrap_expect.",
+                  "Set it to the number of servers, on each of them."});
+    else if (servers > 0 && (config.bootstrap ? servers > 1 : config.bootstrap_expect > servers))
+      found_.add({config.bootstrap ? severity::warning : severity::blocker, "configuration",
+                  fmt::format("bootstrap_expect does not fit the {} live servers.", servers),
+                  "Set it to the number of servers that will run troupe, on each of them."});
+    if (std::error_code ignored;
+        std::filesystem::exists(std::filesystem::path(config.data_dir) / "log", ignored))
+      found_.add({severity::blocker, "data-dir",
+                  "The data directory has the state of an earlier troupe server, which would "
+                  "ignore the snapshot.",
+                  "Move log, state, state.trusted, snapshots and cluster-id out of " +
+                      config.data_dir + "."});
+    if (!others_.empty() && config.resolved_tls.seals_links &&
+        !config.resolved_tls.checks_server_names)
+      found_.add({severity::warning, "certificates",
+                  "A Consul server of another datacenter is served only if its certificate names "
+                  "server.DC.DOMAIN.",
+                  "Turn on verify_server_hostname in Consul first, which needs the same."});
+  }
+
+  void check_start_of_consul(const agent_config& config) {
+    if (std::error_code ignored;
+        std::filesystem::exists(std::filesystem::path(config.data_dir) / "raft/raft.db", ignored))
+      found_.add({severity::blocker, "data-dir",
+                  "The data directory has the state of an earlier Consul server.",
+                  "Move raft out of " + config.data_dir + "."});
+    std::vector<std::string> words{"/usr/bin/env", "--", options_.consul_binary, "version"};
+    const auto version = cli::program_output(words);
+    if (!version || version->find("troupe") != std::string::npos ||
+        !version->starts_with("Consul v"))
+      return found_.add(
+          {severity::unchecked, "configuration",
+           options_.consul_binary +
+               " is missing or is not Consul, so the configuration was not validated.",
+           "Give -consul-binary."});
+    words.back() = "validate";
+    words.insert(words.end(), options_.paths.begin(), options_.paths.end());
+    if (const auto valid = cli::program_output(words); !valid)
+      found_.add(
+          {severity::blocker, "configuration",
+           "Consul would not start: " +
+               valid.error().detail.substr(valid.error().detail.find(": ") + 2),
+           "Remove the settings that only troupe has, after replacing any that restrict access."});
+  }
+
+  bool is_replication_stopped() const {
+    if (report_.servers_are_consul || is_primary())
+      return false;
+    const auto status = ctx_.client.expect<cli::object_list>("GET", "/v1/operator/replication");
+    if (!status)
+      found_.add({severity::unchecked, "replication", status.error().detail,
+                  "Use a token with operator:read."});
+    bool is_stopped = false;
+    for (const auto& each : status ? status->value : cli::object_list()) {
+      const auto state = cli::text_at(each, "State");
+      is_stopped = is_stopped || state == "stopped";
+      if (state == "failing" || state == "syncing")
+        found_.add({severity::blocker, "replication",
+                    "Replication into this datacenter fails or has not finished.",
+                    "See `troupe operator replication status`."},
+                   cli::text_at(each, "Kind"));
+    }
+    return is_stopped;
+  }
+
+  std::string next_step() {
+    constexpr std::size_t names_shown = 10;
+    const auto on_consul = datacenters_on(&agent_programs::consul);
+    if (auto names = clients_.consul; !names.empty() && (report_.servers_are_consul || !moves())) {
+      names.resize(std::min(names.size(), names_shown));
+      return fmt::format(
+          "switch the clients that still run Consul, such as {}. Run `troupe migrate check "
+          "-config-dir=DIR` on each.",
+          fmt::join(names, ", "));
+    }
+    if (!is_server_)
+      return "run this check on a server.";
+    if (!moves() && is_replication_stopped())
+      return fmt::format(
+          "if the servers of {0} have switched and passed `migrate verify`, run `troupe operator "
+          "replication resume -source={0}` here.",
+          primary_);
+    if (!moves())
+      return on_consul.empty() ? "none in this datacenter, which has moved. To check the way back, "
+                                 "add -consul-version=1.14."
+                               : fmt::format("run this check in {}.", fmt::join(on_consul, ", "));
+    // A Consul secondary cannot replicate from a troupe primary.
+    if (report_.servers_are_consul && is_primary() && !on_consul.empty())
+      return fmt::format("move the secondary datacenters first: {}.", fmt::join(on_consul, ", "));
+    if (!report_.servers_are_consul && others_.contains(primary_) &&
+        !others_[primary_].troupe.empty())
+      return fmt::format("move the primary datacenter {} back first.", primary_);
+    report_.servers_are_next = true;
+    return "on the leader, run `troupe migrate save FILE`. " + after_save();
+  }
+
+  std::string after_save() const {
+    const auto directory = cli::text_at(settings_, "DataDir");
+    const auto* intro =
+        "Then copy FILE to each server, and run there, with the agent's usual flags:";
+    if (report_.servers_are_consul)
+      return fmt::format(
+          "{0}\n  mv --backup=numbered -T {1}/raft {1}/raft.before\n  troupe agent "
+          "-bootstrap-snapshot=FILE{2}",
+          intro, directory, others_.empty() ? "" : " -serve-consul-wan");
+    return fmt::format(
+        "{}\n  troupe migrate export -consul-version=1.14 -data-dir={}{} FILE\n  consul agent",
+        intro, directory, options_.accepts_loss ? " -accept-loss" : "");
+  }
+
+  const cli::command_context& ctx_;
+  const step_options& options_;
+  step_report& report_;
+  findings& found_;
+  boost::json::object settings_;
+  std::string primary_;
+  bool is_server_ = false;
+  agent_programs clients_;
+  agent_programs servers_;
+  std::map<std::string, agent_programs> others_;
+};
+
+}  // namespace
+
+void step_options::add_flags(messages::go_flags& flags) {
+  flags.add("config-dir", &paths, "Directory of an agent's configuration files. May be repeated.")
+      .add("config-file", &paths, "Configuration file of an agent. May be repeated.")
+      .add("accept-loss", &accepts_loss,
+           "On the way back, accept the loss of what Consul cannot hold.")
+      .add("consul-binary", &consul_binary,
+           "Consul's program, which validates the configuration for the way back.");
+}
+
+messages::result<step_report> check_next_step(const cli::command_context& ctx,
+                                              const step_options& options) {
+  step_report report;
+  const auto self = read_agent(ctx.client, report.found);
+  if (!self)
+    return self.error();
+  step_check(ctx, options, report).run(*self);
+  return report;
+}
+
+}  // namespace troupe::agent::migrate

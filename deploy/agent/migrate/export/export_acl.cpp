@@ -1,0 +1,147 @@
+// Tokens, policies, roles, auth methods and binding rules.
+#include <algorithm>
+
+#include <boost/algorithm/string/case_conv.hpp>
+#include <fmt/format.h>
+
+#include "deploy/agent/migrate/export/exporter.hpp"
+#include "messages/acl/built_in.hpp"
+#include "messages/acl/rules.hpp"
+#include "messages/text/hex.hpp"
+#include "storage/acl/acl_rows.hpp"
+#include "storage/acl/tables.hpp"
+
+namespace troupe::agent::migrate {
+
+namespace {
+
+namespace acl = messages::acl;
+
+// Consul ranks only levels in lower case when it merges rules, so "Deny" could lose.
+bool has_capitalized_level(const std::string& text) {
+  const auto lower = boost::algorithm::to_lower_copy(text);
+  for (const std::string_view level : {R"("deny")", R"("read")", R"("list")", R"("write")"}) {
+    for (auto at = lower.find(level); at != std::string::npos; at = lower.find(level, at + 1)) {
+      if (text.compare(at, level.size(), level) != 0)
+        return true;
+    }
+  }
+  return false;
+}
+
+// An intention rule directly precedes the service rule of its block, if that has one.
+std::string canonical_rules(const std::vector<acl::rule>& rules) {
+  std::string text;
+  for (auto each = rules.begin(); each != rules.end(); ++each) {
+    if (each->of == acl::resource::identity)
+      continue;
+    text += acl::to_text(*each);
+    if (each->of == acl::resource::intention) {
+      const auto next = std::next(each);
+      const bool has_policy = next != rules.end() && next->of == acl::resource::service &&
+                              next->name == each->name && next->for_prefix == each->for_prefix;
+      text.insert(text.size() - 1,
+                  fmt::format(R"(policy = "{}" )",
+                              acl::name_of(has_policy ? (++each)->allowed : acl::access::deny)));
+    }
+    text += '\n';
+  }
+  return text;
+}
+
+// Consul caches by the hash, so it must follow the content.
+template <class Row>
+void add_hashed(exporter& to, record_type type, Row row, const std::string& subject) {
+  row.set_hash(storage::hash_of(row));
+  to.add(type, to.encode(row, subject));
+}
+
+void export_policy(exporter& to, messages::AclPolicy policy) {
+  const auto subject = "policy " + policy.name();
+  if (const auto parsed = acl::parse_stored_rules(policy.rules());
+      !parsed.warnings.empty() || has_capitalized_level(policy.rules())) {
+    to.report_loss(
+        "Consul would read these policies differently, so their rules are rewritten, without "
+        "comments.",
+        subject);
+    policy.set_rules(canonical_rules(parsed.rules));
+  }
+  add_hashed(to, record_type::policy, std::move(policy), subject);
+}
+
+// Returns the ID of an equal policy, which is the same in every datacenter.
+std::string policy_for(exporter& to, const messages::AclTemplatedPolicy& link,
+                       const acl::policy_template& from) {
+  messages::AclPolicy policy;
+  policy.set_description("Made from the templated policy " + link.template_name());
+  policy.set_rules(acl::rules_of(from, link.template_variables().name()));
+  *policy.mutable_datacenters() = link.datacenters();
+  auto id = messages::to_hex(storage::hash_of(policy)).substr(0, 32);
+  for (const std::size_t at : {8, 13, 18, 23})
+    id.insert(at, "-");
+  policy.set_id(id);
+  policy.set_name("template-" + id);
+  policy.set_create_index(to.index);
+  policy.set_modify_index(to.index);
+  if (to.made_policies.insert(id).second)
+    export_policy(to, std::move(policy));
+  return id;
+}
+
+// Dropping a template could widen access, since a specific rule overrides a more general one.
+template <class Row>
+void replace_templates(exporter& to, Row& row) {
+  for (const auto& link : row.templated_policies()) {
+    if (link.template_name() == "builtin/service") {
+      auto& identity = *row.add_service_identities();
+      identity.set_service_name(link.template_variables().name());
+      *identity.mutable_datacenters() = link.datacenters();
+    } else if (const auto* from = acl::find_template(link.template_name())) {
+      row.add_policies()->set_id(policy_for(to, link, *from));
+    }
+  }
+  row.clear_templated_policies();
+}
+
+void export_token(exporter& to, messages::AclToken token) {
+  const auto subject = "token " + token.accessor_id();
+  // Replication would delete a policy that only a secondary has.
+  if (token.local() && std::ranges::any_of(token.templated_policies(), [](const auto& link) {
+        return link.template_name() != "builtin/service";
+      }))
+    return to.report_loss("Local tokens with a templated policy are left out.", subject);
+  token.clear_name();  // a label that each login gets
+  replace_templates(to, token);
+  add_hashed(to, record_type::token, std::move(token), subject);
+}
+
+}  // namespace
+
+void export_acl_row(exporter& to, const saved_state& state) {
+  if (auto policy = state.row<storage::acl_policy_table>())
+    export_policy(to, *std::move(policy));
+  if (auto token = state.row<storage::acl_token_table>())
+    export_token(to, *std::move(token));
+  if (auto role = state.row<storage::acl_role_table>()) {
+    replace_templates(to, *role);
+    add_hashed(to, record_type::role, *role, "role " + role->name());
+  }
+  if (auto method = state.row<storage::acl_auth_method_table>()) {
+    method->clear_token_name_format();
+    to.add(record_type::auth_method, to.encode(*method, "auth method " + method->name()));
+  }
+  if (const auto rule = state.row<storage::acl_binding_rule_table>()) {
+    const auto subject = "binding rule " + rule->id();
+    // It stays, because its policy may deny.
+    if (rule->bind_type().ends_with("policy"))
+      to.report_loss("A login fails if it matches a rule that binds a policy.", subject);
+    to.add(record_type::binding_rule, to.encode(*rule, subject));
+  }
+  if (const auto revoked = state.row<storage::revoked_node_table>())
+    to.report_widening(
+        "Consul would accept the certificates of these revoked nodes. Once those have expired, run "
+        "`troupe acl node reinstate`.",
+        revoked->node());
+}
+
+}  // namespace troupe::agent::migrate

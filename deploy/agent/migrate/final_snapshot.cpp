@@ -1,0 +1,362 @@
+#include "deploy/agent/migrate/final_snapshot.hpp"
+
+#include <charconv>
+#include <filesystem>
+#include <fstream>
+#include <map>
+#include <thread>
+
+#include <boost/asio/io_context.hpp>
+#include <fmt/format.h>
+#include <unistd.h>
+
+#include "actors/cluster/snapshots/snapshot_folder.hpp"
+#include "actors/rpc/transport/connect_from.hpp"
+#include "actors/runtime/outside.hpp"
+#include "deploy/agent/commands/commands.hpp"
+#include "deploy/agent/commands/snapshot_source.hpp"
+#include "deploy/agent/migrate/fence_core.hpp"
+#include "deploy/agent/migrate/findings.hpp"
+#include "gateway/cli/commands/system_program.hpp"
+#include "gateway/cli/json_text.hpp"
+#include "messages/network/host_port.hpp"
+#include "storage/data_dir/data_directory.hpp"
+
+namespace troupe::agent::migrate {
+
+namespace {
+
+namespace cli = gateway::cli;
+using messages::errc;
+using messages::failure;
+using messages::result;
+
+// Only a refused connection shows that a server has stopped: a silent one may be cut off.
+result<bool> is_listening(const std::string& name, const std::string& address) {
+  namespace asio = boost::asio;
+  const auto parts = messages::cut_port(address);
+  boost::system::error_code error;
+  const auto ip = asio::ip::make_address(parts.host, error);
+  if (asio::io_context io; !error) {
+    actors::link::connect_from(io, {},
+                               {ip, messages::parse_port(parts.port.value_or("")).value_or(0)},
+                               std::chrono::seconds{3}, [&](const auto& why, auto) {
+                                 error = why;
+                                 io.stop();
+                               });
+    io.run();
+  }
+  if (!error || error == asio::error::connection_reset || error == asio::error::connection_refused)
+    return error != asio::error::connection_refused;
+  return failure{
+      errc::unavailable,
+      fmt::format("cannot tell whether the server {} at {} runs: {}. Stop only its process, not "
+                  "its host. If it is gone for good, remove it with `troupe force-leave`",
+                  name, address,
+                  error == asio::error::operation_aborted ? "no response" : error.message())};
+}
+
+class final_save {
+ public:
+  final_save(const cli::command_context& ctx, const save_options& options)
+      : ctx_(ctx),
+        options_(options),
+        fresh_(with_flags(ctx.client, {"-stale=false"})),
+        stale_(with_flags(ctx.client, {"-stale"})) {}
+
+  result<void> run() {
+    auto done = prepare();
+    const bool has_begun = done.has_value();
+    done = done ? stop_followers() : done;
+    done = done ? save_and_stop_leader() : done;
+    if (done && ::rename(unfinished_.c_str(), options_.file.c_str()) != 0)
+      done = storage::file_failure(errno, "writing", options_.file);
+    if (done)
+      return storage::sync_directory(std::filesystem::path(options_.file).parent_path() / ".");
+    ::unlink(unfinished_.c_str());
+    return failure{
+        done.error().code,
+        done.error().detail + (has_begun ? "\nNothing is lost. Start the stopped servers with the "
+                                           "same program, and run this again."
+                                         : "\nThis run has stopped no server.")};
+  }
+
+ private:
+  // -- reading ------------------------------------------------------------------------------
+
+  std::string self_text(const char* section, const char* name) const {
+    return cli::text_at(cli::object_at(self_, section), name);
+  }
+
+  std::uint64_t raft_number(const char* name) const {
+    const auto text = cli::text_at(raft_, name);
+    std::uint64_t number = 0;
+    std::from_chars(text.data(), text.data() + text.size(), number);
+    return number;
+  }
+
+  bool leads() const { return cli::text_at(raft_, "state") == "Leader"; }
+  bool is_troupe() const { return self_text("Config", "Revision").starts_with("troupe"); }
+
+  result<void> read_self() {
+    auto response = stale_.expect<boost::json::object>("GET", "/v1/agent/self");
+    if (!response)
+      return response.error();
+    self_ = std::move(response->value);
+    raft_ = cli::object_at(cli::object_at(self_, "Stats"), "raft");
+    return {};
+  }
+
+  // A server that leaves the configuration must stay stopped too, so none is forgotten.
+  result<void> read_servers() {
+    const auto response =
+        stale_.expect<boost::json::object>("GET", "/v1/operator/raft/configuration");
+    if (!response)
+      return response.error();
+    view_.voters.clear();
+    for (const auto& server : cli::objects_in(response->value, "Servers")) {
+      const auto address = cli::text_at(server, "Address");
+      auto name = cli::text_at(server, "Node");
+      if (addresses_.contains(name) && addresses_[name] != address)  // Consul's "(unknown)"
+        name = address;
+      addresses_[name] = address;
+      if (cli::bool_at(server, "Leader"))
+        reported_leader_ = name;
+      if (name != leader_ && cli::bool_at(server, "Voter"))
+        view_.voters.insert(name);
+    }
+    return {};
+  }
+
+  result<void> probe_followers() {
+    view_.running.clear();
+    for (const auto& [name, address] : addresses_) {
+      const auto runs = name == leader_ ? false : is_listening(name, address);
+      if (!runs)
+        return runs.error();
+      if (*runs)
+        view_.running.insert(name);
+    }
+    return {};
+  }
+
+  result<void> observe() {
+    auto done = probe_followers();
+    done = done ? read_servers() : done;
+    done = done ? read_self() : done;
+    view_.last_log_term = raft_number("last_log_term");
+    return done;
+  }
+
+  result<void> confirm_leadership() {
+    const auto read = fresh_.expect<cli::raw_body>(
+        "GET", "/v1/session/info/00000000-0000-0000-0000-000000000000", {{"consistent", ""}});
+    if (auto done = read ? read_self() : read.error(); !done)
+      return failure{errc::conflict, "cannot confirm the leadership: " + done.error().detail};
+    if (!leads() || raft_number("term") != view_.last_log_term)
+      return failure{errc::conflict, "the leadership has moved"};
+    return {};
+  }
+
+  // -- the steps ----------------------------------------------------------------------------
+
+  result<void> prepare() {
+    auto done = read_self();
+    leader_ = self_text("Config", "NodeName");
+    done = done ? read_servers() : done;
+    if (!done)
+      return done;
+    if (!leads() || !addresses_.contains(leader_))
+      return failure{errc::bad_request,
+                     reported_leader_.empty()
+                         ? "the servers have no leader; start those that are stopped"
+                         : "this agent is not the leader; run the command on " + reported_leader_};
+    if (!std::ofstream(unfinished_) || ::unlink(unfinished_.c_str()) != 0)
+      return storage::file_failure(errno, "writing", options_.file);
+    done = options_.check();
+    done = done ? observe() : done;
+    const auto own = done ? is_listening(leader_, addresses_[leader_]) : done.error();
+    if (!own)
+      return own.error();
+    if (!*own || 2 * (view_.running.size() + 1) <= view_.voters.size() + 1)
+      return failure{
+          errc::unavailable,
+          "the RPC ports of a quorum must be open to this host; run the command on the leader's"};
+    core_.emplace(view_);
+    return {};
+  }
+
+  result<void> poll(const std::function<result<bool>()>& is_done) const {
+    for (const auto deadline = actors::steady_now() + options_.timeout;
+         actors::steady_now() < deadline;) {
+      if (const auto done = is_done(); !done || *done)
+        return done ? result<void>() : done.error();
+      std::this_thread::sleep_for(std::chrono::milliseconds{50});
+    }
+    return failure{errc::timed_out, "a server has not stopped within -timeout"};
+  }
+
+  result<void> request_stop(const std::string& name) {
+    if (!requested_.insert(name).second)
+      return {};
+    const std::string host(messages::cut_port(addresses_[name]).host);
+    if (options_.stop_command.empty()) {
+      ctx_.out(fmt::format("Stop the server {} at {} now, with SIGKILL. Waiting...\n", name, host));
+      return {};
+    }
+    ctx_.out(fmt::format("Stopping the server {} at {}\n", name, host));
+    const auto ran =
+        cli::program_output({"/bin/sh", "-c", options_.stop_command, "sh", name, host});
+    return ran ? result<void>()
+               : failure{errc::failed, "-stop for " + name + ": " + ran.error().detail};
+  }
+
+  result<fence_step> next_step() {
+    const auto seen = observe();
+    return seen ? core_->next(view_) : seen.error();
+  }
+
+  result<void> stop_followers() {
+    return poll([this]() -> result<bool> {
+      const auto step = next_step();
+      if (!step)
+        return step.error();
+      auto done = step->confirms ? confirm_leadership() : result<void>();
+      if (done && step->confirms)
+        core_->on_confirmed();
+      for (const auto& name : step->stop)
+        done = done ? request_stop(name) : done;
+      return done ? result<bool>(step->is_fenced()) : done.error();
+    });
+  }
+
+  // False: a commit was still under way.
+  result<bool> try_snapshot() {
+    const auto committed = raft_number("commit_index");
+    const bool is_applied =
+        raft_number("applied_index") >= committed && raft_number("fsm_pending") == 0;
+    if (is_applied) {
+      const auto saved = actors::snapshots::write_and_verify(
+          unfinished_, [&](int into) { return download_snapshot(stale_, into); });
+      if (!saved)
+        return saved.error();
+    }
+    const auto step = next_step();
+    if (!step)
+      return step.error();
+    return is_applied && step->is_fenced() && raft_number("commit_index") == committed;
+  }
+
+  result<bool> has_leader_stopped() {
+    auto done = request_stop(leader_);
+    const auto runs = done ? is_listening(leader_, addresses_[leader_]) : done.error();
+    done = runs ? probe_followers() : runs.error();
+    const auto step = done ? core_->next(view_) : done.error();
+    return step ? result<bool>(!*runs) : step.error();
+  }
+
+  result<void> save_and_stop_leader() {
+    if (!view_.voters.empty()) {
+      if (auto saved = poll([this] { return try_snapshot(); }); !saved)
+        return saved;
+    }
+    if (!view_.voters.empty())
+      return poll([this] { return has_leader_stopped(); });
+    // A single voter commits on its own, so only its files show what it did last.
+    const std::filesystem::path directory = self_text("DebugConfig", "DataDir");
+    const auto log = directory / (is_troupe() ? "log/end" : "raft/raft.db");
+    if (!directory.is_absolute() || !std::ifstream(log) || !is_own_host())
+      return failure{errc::bad_request,
+                     "for a single server, run the command on its host, as a user who can read " +
+                         log.string() + ", or add a second server first"};
+    return is_troupe() ? save_single_troupe(directory) : save_single_consul(log);
+  }
+
+  bool is_own_host() const {
+    boost::asio::io_context io;
+    boost::asio::ip::tcp::socket socket(io);
+    boost::system::error_code error;
+    const boost::asio::ip::tcp::endpoint own(
+        boost::asio::ip::make_address(messages::cut_port(addresses_.at(leader_)).host, error), 0);
+    socket.open(own.protocol(), error);
+    socket.bind(own, error);
+    return !error;
+  }
+
+  result<void> save_single_troupe(const std::string& directory) {
+    auto done = poll([this] { return has_leader_stopped(); });
+    done = done ? poll([&]() -> result<bool> {
+      const auto lock = storage::data_directory::open(directory);  // it outlasts the listener
+      return lock || lock.error().code == errc::conflict ? result<bool>(lock.has_value())
+                                                         : lock.error();
+    })
+                : done;
+    const auto saved =
+        done ? export_data_directory(directory, unfinished_, false, ctx_) : done.error();
+    return saved ? result<void>() : saved.error();
+  }
+
+  // Each transaction of the log's database changes one of its first two pages.
+  static std::string log_version(const std::filesystem::path& log) {
+    std::string pages(2 * static_cast<std::size_t>(::getpagesize()), '\0');
+    return std::ifstream(log).read(pages.data(), std::ssize(pages)) ? pages : std::string();
+  }
+
+  result<void> save_single_consul(const std::filesystem::path& log) {
+    constexpr int busy_attempts_max = 8;
+    const failure busy{errc::conflict,
+                       "a single Consul server commits on its own, and has done so after the "
+                       "snapshot. Add a second server first, or stop all writers"};
+    std::string version;
+    int attempts = 0;
+    return poll([&]() -> result<bool> {
+      if (!version.empty()) {
+        auto stopped = has_leader_stopped();
+        if (!stopped || log_version(log) == version)
+          return stopped;
+        if (*stopped)
+          return busy;
+      }
+      const auto saved = try_snapshot();
+      const auto committed = raft_number("commit_index");
+      // With steady writers, this fails before the server is stopped.
+      std::this_thread::sleep_for(std::chrono::milliseconds{500});
+      version = log_version(log);
+      // It also waits for an append that is under way.
+      if (const auto confirmed = saved ? confirm_leadership() : saved.error(); !confirmed)
+        return confirmed.error();
+      if (!*saved || raft_number("last_log_index") != committed)
+        version.clear();
+      attempts = version.empty() ? attempts + 1 : 0;
+      return attempts < busy_attempts_max ? result<bool>(false) : busy;
+    });
+  }
+
+  const cli::command_context& ctx_;
+  const save_options& options_;
+  cli::api_client fresh_;
+  cli::api_client stale_;
+  std::string unfinished_ = options_.file + ".unverified";
+  boost::json::object self_;
+  boost::json::object raft_;
+  std::string leader_;
+  std::string reported_leader_;
+  std::map<std::string, std::string> addresses_;  // by node name
+  std::set<std::string> requested_;
+  fence_view view_;
+  std::optional<fence_core> core_;
+};
+
+}  // namespace
+
+result<void> save_final_snapshot(const cli::command_context& ctx, const save_options& options) {
+  // An earlier file could be taken for the result of a run that has failed.
+  if (std::error_code ignored; std::filesystem::exists(options.file, ignored))
+    return failure{
+        errc::conflict,
+        options.file +
+            " exists. It is outdated if any server has run since it was saved: then delete it"};
+  return final_save(ctx, options).run();
+}
+
+}  // namespace troupe::agent::migrate

@@ -1,0 +1,146 @@
+"""A datacenter's servers move between Consul and troupe, with TLS and ACLs."""
+
+import base64
+import contextlib
+import itertools
+import json
+import subprocess
+
+import pytest
+
+from faults.workload import workload
+from support.access import ROOT, ask
+from support.agent import BINARY
+from under_consul.cluster import CONSUL, eventually
+from under_consul.switch import active_root, holding_client, kill_command, repeating, resolves, switch_servers, verify_leaf, wait_for_voters
+
+pytestmark = pytest.mark.consul
+
+
+def test_three_round_trips_lose_no_write_lock_revocation_or_dns_query(clusters, tmp_path):
+    dc = clusters(servers=3)
+    clients = [holding_client(dc, name) for name in ("c1", "c2")]
+    client, root = clients[0], active_root(clients[0])["RootCert"]
+    lock = subprocess.Popen([CONSUL, "lock", f"-http-addr=127.0.0.1:{client.port}", "job", "exec sleep 3600"])
+    holder = eventually(lambda: (found := client.get("/v1/kv/job/.lock")).status == 200 and found.json()[0]["Session"], "the lock")
+    load, token = workload(clients, seed=1), dc.token('key "watched" { policy = "read" }')
+    load.start()
+    with contextlib.ExitStack() as stack:
+        stack.callback(lock.terminate)
+        stack.callback(load.stop)
+        lookups = stack.enter_context(repeating(lambda: resolves(client, "web.service.consul")))
+        for switch in range(6):
+            revoked, token = token, dc.token('key "watched" { policy = "read" }')
+            dc.api("DELETE", "acl/token/" + dc.api("GET", "acl/token/self", token=revoked)["AccessorID"])
+            client.api("PUT", "kv/watched", "before")
+            index = client.get("/v1/kv/watched").headers["x-consul-index"]
+            with client.watch("kv/watched?raw", index) as watch:
+                switch_servers(dc)
+                client.api("PUT", "kv/watched", "after")
+                response = watch.getresponse()
+                assert response.status == 200
+                if response.read() != b"after":
+                    assert client.get(f"/v1/kv/watched?raw&index={response.getheader('X-Consul-Index')}").text == "after"
+            load.wait_until_all_are_answered(60)
+            assert [ask(client, "GET", "/v1/kv/watched", each).status for each in (revoked, token)] == [403, 200]
+            assert lock.poll() is None and client.api("GET", "kv/job/.lock")[0]["Session"] == holder
+            assert client.put("/v1/acl/bootstrap").status == 403
+            verify_leaf(client, f"new-{switch}", root, tmp_path)
+    assert {result for _, result in lookups} == {True}
+    load.read_through(clients)
+    load.check_acknowledged(clients)
+    load.check_indexes()
+    print(load.check_linearizable(tmp_path), load.count("answered"), "responses;", len(lookups), "DNS queries;", load.errors)
+
+
+def test_a_single_server_moves_both_ways_and_passes_verify(clusters):
+    dc = clusters()
+    client, (server,) = holding_client(dc), dc.servers
+    with repeating(lambda: client.put("/v1/kv/busy", "1").status):
+        done = server.cli(BINARY, "migrate", "save", f"-stop={kill_command(dc)}", dc.folder / "busy.snap")
+    assert done.returncode == 1 and "Add a second server" in done.stderr and server.process.poll() is None
+    for _ in range(2):
+        done = server.cli(BINARY, "migrate", "verify", f"-snapshot={switch_servers(dc)}")
+        assert done.returncode == 0, done.stdout + done.stderr
+        assert client.get("/v1/kv/busy?raw").text == "1"
+
+
+@pytest.mark.parametrize("ca", [{}, {"PrivateKeyType": "rsa", "PrivateKeyBits": 2048}], ids=["ec", "rotated"])
+def test_consul_restores_a_cluster_that_troupe_has_made(clusters, tmp_path, ca):
+    (ours,), (theirs,) = clusters(binary=BINARY).servers, clusters().servers
+    if ca:
+        ours.api("PUT", "connect/ca/configuration", {"Provider": "consul", "Config": ca})
+    rules = 'Key_prefix "" { policy = "write" } key "a" { policy = "Deny" } service "b" { policy = "read" intentions = "write" }'
+    for name, text in (("odd", rules), ("a", 'key "a" { policy = "write" }')):
+        ours.api("PUT", "acl/policy", {"Name": name, "Rules": text})
+    templates = [{"TemplateName": "builtin/dns"}, {"TemplateName": "builtin/service", "TemplateVariables": {"Name": "a"}}]
+    token = ours.api("PUT", "acl/token", {"Policies": [{"Name": "a"}, {"Name": "odd"}], "TemplatedPolicies": templates})["SecretID"]
+    ours.api("PUT", "config", {"Kind": "api-gateway", "Name": "g", "Listeners": [{"Name": "l", "Port": 1, "Protocol": "tcp"}]})
+    gateway = {"Service": {"Kind": "api-gateway", "Service": "g"}, "Check": {"Name": "up", "ServiceID": "g"}}
+    ours.api("PUT", "catalog/register", {"Node": "far", "Address": "127.0.0.9"} | gateway)
+    own, exported = tmp_path / "own.snap", tmp_path / "consul.snap"
+    for done in (
+        ours.cli(BINARY, "snapshot", "save", own),
+        ours.cli(BINARY, "migrate", "export", "-consul-version=1.14", "-accept-loss", f"-output={exported}", own),
+        theirs.cli(CONSUL, "snapshot", "restore", exported),
+    ):
+        assert done.returncode == 0, done.stdout + done.stderr
+    cases = itertools.product(("key", "service", "intention", "node", "query"), "abc", ("read", "write"))
+    wanted = [dict(zip(("Resource", "Segment", "Access"), each, strict=True)) for each in cases]
+    assert theirs.api("POST", "internal/acl/authorize", wanted, token) == ours.api("POST", "internal/acl/authorize", wanted, token)
+    verify_leaf(theirs, "new", active_root(ours)["RootCert"], tmp_path)
+    assert theirs.put("/v1/acl/bootstrap").status == 403
+
+
+def test_check_finds_what_would_stop_the_next_step(clusters, tmp_path):
+    dc = clusters()
+    (server,), client = dc.servers, dc.client().run(CONSUL)
+
+    def check(*flags, **changes):
+        (tmp_path / "agent.json").write_text(json.dumps(server.config | changes))
+        return server.cli(BINARY, "migrate", "check", f"-config-dir={tmp_path}", f"-consul-binary={CONSUL}", *flags).stdout
+
+    assert "Next step: switch the clients that still run Consul, such as c1" in check() and "Bootstrap" not in check()
+    assert "[blocker] configuration: A start from a snapshot requires" in check(bootstrap_expect=0)
+    assert "[blocker] configuration: bootstrap_expect does not fit" in check(bootstrap_expect=3)
+    done = server.cli(BINARY, "migrate", "save", f"-stop={kill_command(dc)}", tmp_path / "final.snap")
+    assert done.returncode == 1 and "has stopped no server" in done.stderr
+    client.run(BINARY)
+    eventually(lambda: "Clients of dc1: 0 on Consul, 1 on troupe" in check(), "the client's new tags")
+    switch_servers(dc)
+    assert "which has moved" in check()
+    assert "Consul would not start" in check("-consul-version=1.14", default_intention_policy="deny")
+
+
+def test_a_large_datacenter_moves(clusters):
+    """With -s, it prints the pauses that the guide states."""
+    dc = clusters(servers=3, config={"performance": {"raft_multiplier": 5}})
+    client, value = holding_client(dc), base64.b64encode(b"x" * 256).decode()
+    operations = [{"Node": {"Verb": "set", "Node": {"Node": f"n{n}", "Address": "127.0.0.9"}}} for n in range(500)]
+    for n in range(5000):
+        node, name = f"n{n % 500}", f"s{n}"
+        operations.append({"Service": {"Verb": "set", "Node": node, "Service": {"ID": name, "Service": f"s{n // 25}", "Port": 80}}})
+        operations.append({"Check": {"Verb": "set", "Check": {"Node": node, "CheckID": name, "ServiceID": name, "Status": "passing"}}})
+    operations += [{"KV": {"Verb": "set", "Key": f"data/{n}", "Value": value}} for n in range(20000)]
+    for at in range(0, len(operations), 64):
+        dc.api("PUT", "txn", operations[at : at + 64])
+
+    def pause_of(action, host=client):
+        with repeating(lambda: ask(host, "PUT", "/v1/kv/probe", ROOT, "1").status) as writes:
+            action()
+            count = len(writes)
+            eventually(lambda: any(status == 200 for _, status in writes[count + 1 :]), "a write")
+        return round(max(b - a for a, b in itertools.pairwise(at for at, status in writes if status == 200)), 1)
+
+    for _ in range(3):
+        for each in dc.servers:  # back to the default timing
+            each.run(CONSUL, wait=False)
+        wait_for_voters(dc)
+        client.wait_for_leader()
+        leader = dc.leader()
+        baseline = pause_of(leader.kill, next(each for each in dc.servers if each is not leader))
+        leader.run(CONSUL)
+        wait_for_voters(dc)
+        there, back = (pause_of(lambda: switch_servers(dc, check=False)) for _ in range(2))
+        print(f"pause of writes: leader kill {baseline} s, to troupe {there} s, back {back} s")
+        assert (len(client.api("GET", "kv/data/?keys")), len(client.api("GET", "health/service/s7?passing"))) == (20000, 25)

@@ -1,0 +1,159 @@
+"""`migrate save` and `migrate export`, as far as they can be checked without Consul."""
+
+import json
+import shutil
+import signal
+import subprocess
+import tarfile
+
+import pytest
+
+from support.access import ROOT, ask
+from support.agent import BINARY
+from under_consul.cluster import CONSUL, TIMEOUT, eventually
+from under_consul.switch import kill_command, repeating, wait_for_voters
+
+pytestmark = pytest.mark.safety
+PROGRAMS = [pytest.param(BINARY, id="troupe"), pytest.param(CONSUL, id="consul", marks=pytest.mark.consul)]
+
+
+def export(host, *flags):
+    return host.cli(BINARY, "migrate", "export", "-consul-version=1.14", *flags)
+
+
+def saved(host, file):
+    assert host.cli(BINARY, "snapshot", "save", file).returncode == 0
+    return file
+
+
+def stop_and_save(dc, file):
+    done = dc.leader().cli(BINARY, "migrate", "save", f"-stop={kill_command(dc)}", file)
+    assert done.returncode == 0, done.stdout + done.stderr
+    assert {each.process.wait(TIMEOUT) for each in dc.servers} == {-9}
+    return file
+
+
+def three_servers(clusters, binary):
+    """With long timeouts, since an election fails a save."""
+    dc = clusters(servers=3, binary=binary, config={"performance": {"raft_multiplier": 10 if binary == BINARY else 3}})
+    wait_for_voters(dc)
+    return dc
+
+
+def test_the_final_snapshot_has_every_acknowledged_write(clusters, tmp_path):
+    dc = three_servers(clusters, BINARY)
+    leader, numbers = dc.leader(), iter(range(10**9))
+
+    def write():
+        key = f"log/{next(numbers)}"
+        return {key} if ask(leader, "PUT", f"/v1/kv/{key}", ROOT, "1").status == 200 else set()
+
+    follower = next(each for each in dc.servers if each is not leader)
+    for host, file, token, cause in [
+        (follower, "a", ROOT, f"run the command on {leader.name}"),
+        (leader, "no/folder", ROOT, "No such file"),
+        (leader, "a", dc.token('operator = "read" agent_prefix "" { policy = "read" }'), "cannot read a snapshot"),
+    ]:
+        done = host.cli(BINARY, "migrate", "save", "-force", f"-stop={kill_command(dc)}", tmp_path / file, token=token)
+        assert done.returncode == 1 and cause in done.stderr and len(dc.running()) == 3
+    with repeating(write) as writes:
+        file = stop_and_save(dc, tmp_path / "final.snap")
+    assert "exists" in leader.cli(BINARY, "migrate", "save", file).stderr
+    for each in dc.servers:
+        assert export(each, f"-data-dir={each.data_dir}", file).returncode == 0
+    (meta,) = {path.read_text() for each in dc.servers for path in each.data_dir.glob("raft/snapshots/*/meta.json")}
+    assert {each["Address"] for each in json.loads(meta)["Configuration"]["Servers"]} <= {each.address("server") for each in dc.servers}
+    assert export(leader, f"-output={tmp_path}/consul.snap", file).returncode == 0
+    for each in dc.servers:
+        shutil.rmtree(each.data_dir / "raft")
+        each.run(BINARY, f"-bootstrap-snapshot={tmp_path}/consul.snap", wait=False)
+    wait_for_voters(dc)
+    acknowledged = set().union(*(keys for _, keys in writes if isinstance(keys, set)))
+    assert acknowledged and acknowledged <= set(dc.api("GET", "kv/log/?keys"))
+
+
+@pytest.mark.parametrize("binary", PROGRAMS)
+@pytest.mark.parametrize("mishap", ["the leadership has moved", "has started meanwhile"])
+def test_a_save_fails_if_it_may_not_be_final(clusters, tmp_path, binary, mishap):
+    dc = three_servers(clusters, binary)
+    leader = dc.leader()
+    command = [BINARY, "migrate", "save", f"-http-addr=127.0.0.1:{leader.port}", f"-token={ROOT}", tmp_path / "final.snap"]
+    with subprocess.Popen(command, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True) as save:
+        line = next(each for each in save.stdout if not each.startswith("Reading"))
+        (first,) = (each for each in dc.servers if line.startswith(f"Stop the server {each.name} "))
+        if "started" in mishap:
+            first.kill()
+            assert save.stdout.readline().startswith("Stop the server")
+            first.run(binary, wait=False)
+        elif binary == BINARY:
+            leader.api("POST", "operator/raft/transfer-leader")
+        else:
+            leader.pause()
+            eventually(lambda: first.get("/v1/status/leader?stale").json() not in ("", leader.address("server")), "an election")
+            leader.process.send_signal(signal.SIGCONT)
+        assert mishap in save.stdout.read() and save.wait(TIMEOUT) == 1
+    assert not list(tmp_path.glob("final.snap*"))
+    wait_for_voters(dc)
+    stop_and_save(dc, tmp_path / "final.snap")
+
+
+def test_an_export_into_a_directory_deletes_and_reverts_nothing(clusters, tmp_path):
+    dc = clusters(binary=BINARY)
+    wait_for_voters(dc)
+    (server,) = dc.servers
+    into, old = f"-data-dir={server.data_dir}", saved(server, tmp_path / "old.snap")
+    assert export(server, into, old).returncode == 1, "the server runs"
+    server.api("PUT", "kv/later", "1")
+    file = stop_and_save(dc, tmp_path / "final.snap")
+    other = clusters(binary=BINARY, config={"node_id": "00000000-0000-4000-8000-000000000001"})
+    wait_for_voters(other)
+    before = {path.relative_to(server.data_dir) for path in server.data_dir.rglob("*")}
+    for wrong, cause in ((old, "has writes up to"), (saved(other.servers[0], tmp_path / "other.snap"), "not in this server's cluster")):
+        assert cause in export(server, into, wrong).stderr and not (server.data_dir / "raft/snapshots").exists()
+    for _ in range(2):
+        assert export(server, into, file).returncode == 0
+    assert all((server.data_dir / each).exists() or (server.data_dir / "before-export-1" / each).exists() for each in before)
+    server.run(BINARY, wait=False)
+    assert server.process.wait(TIMEOUT) == 1 and "state of a Consul server" in server.log_text()
+    (server.data_dir / "raft/raft.db").touch()
+    assert "Consul has run in this directory" in export(server, into, file).stderr
+    assert "exists" in export(server, f"-output={file}", file).stderr
+
+
+def test_an_export_lists_losses_and_never_widens_access(clusters, tmp_path):
+    dc = clusters(binary=BINARY)
+    (server,) = dc.servers
+    header = {"Action": "allow", "HTTP": {"Header": [{"Name": "x", "Contains": "y"}]}}
+    allow = {"Name": "web", "Action": "allow"}
+    lua = {
+        "Name": "builtin/lua",
+        "Arguments": {"ProxyType": "connect-proxy", "Listener": "inbound", "Script": "function envoy_on_request(h) end"},
+    }
+    for entry in [
+        {"Kind": "proxy-defaults", "Name": "global", "Config": {"protocol": "http"}},
+        {"Kind": "jwt-provider", "Name": "p", "JSONWebKeySet": {"Remote": {"URI": "https://127.0.0.1:1/keys"}}},
+        {"Kind": "service-intentions", "Name": "jwt", "JWT": {"Providers": [{"Name": "p"}]}, "Sources": [allow]},
+        {"Kind": "service-intentions", "Name": "header", "Sources": [allow, {"Name": "other", "Permissions": [header]}]},
+        {"Kind": "service-defaults", "Name": "guarded", "EnvoyExtensions": [lua]},
+    ]:
+        server.api("PUT", "config", entry)
+    server.api("PUT", "kv/brief?ttl=1h", "1")
+    output = tmp_path / "consul.snap"
+    done = export(server, "-accept-loss", f"-output={output}", saved(server, tmp_path / "a.snap"))
+    assert done.returncode == 2 and "[blocker] access" in done.stdout and "service-defaults/guarded" in done.stdout
+    server.api("DELETE", "config/service-defaults/guarded")
+    file = saved(server, tmp_path / "b.snap")
+    for done in (
+        export(server, f"-output={output}", file),
+        server.cli(BINARY, "migrate", "check", "-consul-version=1.14"),
+        server.cli(BINARY, "migrate", "save", f"-stop={kill_command(dc)}", output),
+    ):
+        assert done.returncode and all(f'"{each}"' in done.stdout for each in ("jwt-provider/p", "brief", "web => jwt", "other => header"))
+    assert not output.exists() and dc.running()
+
+    assert export(server, "-accept-loss", f"-output={output}", file).returncode == 0
+    with tarfile.open(output) as archive:
+        assert b"jwt-provider" not in archive.extractfile("state.bin").read(), "Consul panics on an unknown kind"
+    assert server.cli(BINARY, "snapshot", "restore", output).returncode == 0
+    actions = {(each["SourceName"], each["DestinationName"]): each["Action"] for each in server.api("GET", "connect/intentions")}
+    assert actions == {("web", "jwt"): "deny", ("*", "jwt"): "deny", ("web", "header"): "allow", ("other", "header"): "deny"}
