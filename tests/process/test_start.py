@@ -39,8 +39,8 @@ def test_the_state_of_a_consul_server_is_not_passed_over(tmp_path):
     (tmp_path / "raft").mkdir()
     (tmp_path / "raft" / "raft.db").write_bytes(b"")
     assert refusal(*server_flags(tmp_path)) == (
-        f"==> {tmp_path}/raft holds the state of a Consul server, which only Consul can read: run `consul snapshot "
-        "save` there, move that directory away, and start with -bootstrap-snapshot=FILE")
+        f"==> {tmp_path}/raft holds the state of a Consul server, which only Consul can read: start with "
+        "-bootstrap-snapshot and the file of `troupe migrate save`, or move that directory away to start without its data")
 
 
 def test_the_command_line_of_today_starts_a_server_with_a_web_page_of_its_own(tmp_path):

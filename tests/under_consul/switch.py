@@ -46,7 +46,7 @@ def wait_for_voters(dc):
 def switch_servers(dc, check=True):
     """To the other program. Returns the final snapshot."""
     if dc.servers[0].binary == CONSUL:
-        (first,), (save, prepare, start, last) = guide("Check"), guide("Move the servers")
+        (first,), (save, start, last), prepare = guide("Check"), guide("Move the servers"), "true"
     else:
         (first, save, prepare, start), last = guide("Move back"), "true"
     for each in dc.servers if check else []:

@@ -59,10 +59,18 @@ def test_a_single_server_moves_both_ways_and_passes_verify(clusters):
     with repeating(lambda: client.put("/v1/kv/busy", "1").status):
         done = server.cli(BINARY, "migrate", "save", f"-stop={kill_command(dc)}", dc.folder / "busy.snap")
     assert done.returncode == 1 and "Add a second server" in done.stderr and server.process.poll() is None
+    server.cli(CONSUL, "snapshot", "save", dc.folder / "early.snap")
+    done = server.cli(BINARY, "agent", "-config-file", server.config_file, f"-bootstrap-snapshot={dc.folder}/early.snap")
+    assert done.returncode == 1 and "still running" in done.stdout + done.stderr
     for _ in range(2):
         done = server.cli(BINARY, "migrate", "verify", f"-snapshot={switch_servers(dc)}")
         assert done.returncode == 0, done.stdout + done.stderr
         assert client.get("/v1/kv/busy?raw").text == "1"
+        if server.binary == BINARY:
+            server.api("PUT", "acl/role", {"Name": "dns", "TemplatedPolicies": [{"TemplateName": "builtin/dns"}]})
+            proxy = {"DestinationServiceName": "a", "Upstreams": [{"DestinationName": "b", "LocalBindPort": 1}]}
+            service = {"Kind": "connect-proxy", "Service": "p", "Port": 2, "Proxy": proxy}
+            server.api("PUT", "catalog/register", {"Node": "far", "Address": "127.0.0.9", "Service": service})
 
 
 @pytest.mark.parametrize("ca", [{}, {"PrivateKeyType": "rsa", "PrivateKeyBits": 2048}], ids=["ec", "rotated"])

@@ -1,6 +1,7 @@
 """`migrate save` and `migrate export`, as far as they can be checked without Consul."""
 
 import json
+import os
 import shutil
 import signal
 import subprocess
@@ -65,7 +66,6 @@ def test_the_final_snapshot_has_every_acknowledged_write(clusters, tmp_path):
     assert {each["Address"] for each in json.loads(meta)["Configuration"]["Servers"]} <= {each.address("server") for each in dc.servers}
     assert export(leader, f"-output={tmp_path}/consul.snap", file).returncode == 0
     for each in dc.servers:
-        shutil.rmtree(each.data_dir / "raft")
         each.run(BINARY, f"-bootstrap-snapshot={tmp_path}/consul.snap", wait=False)
     wait_for_voters(dc)
     acknowledged = set().union(*(keys for _, keys in writes if isinstance(keys, set)))
@@ -110,13 +110,20 @@ def test_an_export_into_a_directory_deletes_and_reverts_nothing(clusters, tmp_pa
     before = {path.relative_to(server.data_dir) for path in server.data_dir.rglob("*")}
     for wrong, cause in ((old, "has writes up to"), (saved(other.servers[0], tmp_path / "other.snap"), "not in this server's cluster")):
         assert cause in export(server, into, wrong).stderr and not (server.data_dir / "raft/snapshots").exists()
+    assert "neither empty nor" in export(server, f"-data-dir={server.home}", file).stderr
     for _ in range(2):
         assert export(server, into, file).returncode == 0
     assert all((server.data_dir / each).exists() or (server.data_dir / "before-export-1" / each).exists() for each in before)
-    server.run(BINARY, wait=False)
-    assert server.process.wait(TIMEOUT) == 1 and "state of a Consul server" in server.log_text()
+    (tmp_path / "damaged.snap").write_text("x")
+    for snapshot, cause in ((old, "accept the loss"), (tmp_path / "damaged.snap", "damaged.snap"), ("", "only Consul can read")):
+        server.run(BINARY, f"-bootstrap-snapshot={snapshot}", wait=False)
+        assert server.process.wait(TIMEOUT) == 1 and cause in server.log_text()
     (server.data_dir / "raft/raft.db").touch()
     assert "Consul has run in this directory" in export(server, into, file).stderr
+    shutil.copy(server.data_dir / "before-export-1/cluster-id", server.data_dir)
+    os.utime(server.data_dir / "log/end", (1, 1))
+    server.run(BINARY, f"-bootstrap-snapshot={file}", wait=False)
+    assert server.process.wait(TIMEOUT) == 1 and "ran after troupe" in server.log_text()
     assert "exists" in export(server, f"-output={file}", file).stderr
 
 
@@ -134,10 +141,13 @@ def test_an_export_lists_losses_and_never_widens_access(clusters, tmp_path):
         {"Kind": "jwt-provider", "Name": "p", "JSONWebKeySet": {"Remote": {"URI": "https://127.0.0.1:1/keys"}}},
         {"Kind": "service-intentions", "Name": "jwt", "JWT": {"Providers": [{"Name": "p"}]}, "Sources": [allow]},
         {"Kind": "service-intentions", "Name": "header", "Sources": [allow, {"Name": "other", "Permissions": [header]}]},
+        {"Kind": "service-defaults", "Name": "web", "UpstreamConfig": {"Overrides": [{"Name": "db", "Peer": "p"}]}},
         {"Kind": "service-defaults", "Name": "guarded", "EnvoyExtensions": [lua]},
     ]:
         server.api("PUT", "config", entry)
     server.api("PUT", "kv/brief?ttl=1h", "1")
+    settings = {"JWKSURL": "https://127.0.0.1:1/keys", "ClockSkewLeeway": "5s"}
+    server.api("PUT", "acl/auth-method", {"Name": "m", "Type": "jwt", "Config": settings})
     output = tmp_path / "consul.snap"
     done = export(server, "-accept-loss", f"-output={output}", saved(server, tmp_path / "a.snap"))
     assert done.returncode == 2 and "[blocker] access" in done.stdout and "service-defaults/guarded" in done.stdout
@@ -155,5 +165,7 @@ def test_an_export_lists_losses_and_never_widens_access(clusters, tmp_path):
     with tarfile.open(output) as archive:
         assert b"jwt-provider" not in archive.extractfile("state.bin").read(), "Consul panics on an unknown kind"
     assert server.cli(BINARY, "snapshot", "restore", output).returncode == 0
+    assert server.api("GET", "acl/auth-method/m")["Config"]["ClockSkewLeeway"] == 5 * 10**9
+    assert "db" not in str(server.api("GET", "config/service-defaults/web").get("UpstreamConfig"))
     actions = {(each["SourceName"], each["DestinationName"]): each["Action"] for each in server.api("GET", "connect/intentions")}
     assert actions == {("web", "jwt"): "deny", ("*", "jwt"): "deny", ("web", "header"): "allow", ("other", "header"): "deny"}

@@ -64,7 +64,7 @@ def server(tmp_path):
     ):
         config = {"bootstrap_expect": 1, "primary_datacenter": "dc0", "retry_join_wan": [member.at], "retry_interval_wan": "1s"}
         config["acl"] = {"enable_token_replication": True, "tokens": {"replication": ROOT, "initial_management": ""}}
-        host = dc.server("s1", config).run(BINARY, "-serve-consul-wan")
+        host = dc.server("s1", config | {"serve_consul_wan": True}).run(BINARY)
         host.primary, host.authority = primary, dc.authority
         yield host
 

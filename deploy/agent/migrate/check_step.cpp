@@ -216,7 +216,7 @@ class step_check {
                   fmt::format("bootstrap_expect does not fit the {} live servers.", servers),
                   "Set it to the number of servers that will run troupe, on each of them."});
     if (std::error_code ignored;
-        std::filesystem::exists(std::filesystem::path(config.data_dir) / "log", ignored))
+        std::filesystem::exists(std::filesystem::path(config.data_dir) / "cluster-id", ignored))
       found_.add({severity::blocker, "data-dir",
                   "The data directory has the state of an earlier troupe server, which would "
                   "ignore the snapshot.",
@@ -311,10 +311,8 @@ class step_check {
     const auto* intro =
         "Then copy FILE to each server, and run there, with the agent's usual flags:";
     if (report_.servers_are_consul)
-      return fmt::format(
-          "{0}\n  mv --backup=numbered -T {1}/raft {1}/raft.before\n  troupe agent "
-          "-bootstrap-snapshot=FILE{2}",
-          intro, directory, others_.empty() ? "" : " -serve-consul-wan");
+      return fmt::format("{}\n  troupe agent -bootstrap-snapshot=FILE{}", intro,
+                         others_.empty() ? "" : " -serve-consul-wan");
     return fmt::format(
         "{}\n  troupe migrate export -consul-version=1.14 -data-dir={}{} FILE\n  consul agent",
         intro, directory, options_.accepts_loss ? " -accept-loss" : "");

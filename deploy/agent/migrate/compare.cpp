@@ -166,6 +166,10 @@ void drop_empty_objects(protobuf::Message& message) {
   std::vector<const protobuf::FieldDescriptor*> fields;
   reflection->ListFields(message, &fields);
   for (const auto* field : fields) {
+    const bool has_rows =
+        field->is_repeated() && !field->is_map() && field->message_type() != nullptr;
+    for (int i = 0; has_rows && i < reflection->FieldSize(message, field); ++i)
+      drop_empty_objects(*reflection->MutableRepeatedMessage(&message, field, i));
     if (field->is_repeated() || field->message_type() == nullptr ||
         field->real_containing_oneof() != nullptr)
       continue;
@@ -191,8 +195,17 @@ field_names differing_fields(const protobuf::Message& before, const protobuf::Me
   return names;
 }
 
+// What an export replaces without a loss.
+field_names replaced_by_export(const record& before, const field_names& differing) {
+  field_names names{before.kind == "ACL token" ? "Name" : "TokenNameFormat"};
+  if (differing.contains("TemplatedPolicies"))
+    names.insert({"TemplatedPolicies", "Policies", "ServiceIdentities"});
+  return names;
+}
+
 // The change, and its detail.
-std::pair<std::string, std::string> judge(const record& before, const record& after) {
+std::pair<std::string, std::string> judge(const record& before, const record& after,
+                                          bool is_exported) {
   if (before.kind != "config entry") {
     drop_empty_objects(*before.content);
     drop_empty_objects(*after.content);
@@ -200,8 +213,11 @@ std::pair<std::string, std::string> judge(const record& before, const record& af
   const auto fields = differing_fields(*before.content, *after.content);
   if (fields.empty())
     return {"same", ""};
-  return {std::ranges::includes(before.volatile_fields, fields) ? "expected" : "changed",
-          fmt::format("{}", fmt::join(fields, ", "))};
+  const bool is_replaced =
+      is_exported && std::ranges::includes(replaced_by_export(before, fields), fields);
+  return {
+      is_replaced || std::ranges::includes(before.volatile_fields, fields) ? "expected" : "changed",
+      fmt::format("{}", fmt::join(fields, ", "))};
 }
 
 // Finds the sessions that a failed check has ended, which also releases or deletes their keys.
@@ -276,7 +292,7 @@ messages::result<comparison> compare(saved_state& before, saved_state& after,
     if (old_one && is_identical) {
       note(*old_one, "same", "");
     } else if (old_one && new_one) {
-      const auto [change, detail] = judge(*old_one, *new_one);
+      const auto [change, detail] = judge(*old_one, *new_one, after.conversion().has_value());
       note(*old_one, change, detail);
     } else if (old_one) {
       note(*old_one, old_one->may_vanish.empty() ? "missing" : "expected", old_one->may_vanish);

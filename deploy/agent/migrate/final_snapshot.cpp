@@ -4,7 +4,6 @@
 #include <filesystem>
 #include <fstream>
 #include <map>
-#include <thread>
 
 #include <boost/asio/io_context.hpp>
 #include <fmt/format.h>
@@ -17,6 +16,7 @@
 #include "deploy/agent/commands/snapshot_source.hpp"
 #include "deploy/agent/migrate/fence_core.hpp"
 #include "deploy/agent/migrate/findings.hpp"
+#include "gateway/cli/attention.hpp"
 #include "gateway/cli/commands/system_program.hpp"
 #include "gateway/cli/json_text.hpp"
 #include "messages/network/host_port.hpp"
@@ -30,6 +30,12 @@ namespace cli = gateway::cli;
 using messages::errc;
 using messages::failure;
 using messages::result;
+
+void pause_polling(std::chrono::milliseconds time) {
+  cli::attention until;
+  until.wait_at_most(time);
+  cli::wait_for(-1, 0, until);
+}
 
 // Only a refused connection shows that a server has stopped: a silent one may be cut off.
 result<bool> is_listening(const std::string& name, const std::string& address) {
@@ -191,12 +197,14 @@ class final_save {
          actors::steady_now() < deadline;) {
       if (const auto done = is_done(); !done || *done)
         return done ? result<void>() : done.error();
-      std::this_thread::sleep_for(std::chrono::milliseconds{50});
+      pause_polling(std::chrono::milliseconds{50});
     }
-    return failure{errc::timed_out, "a server has not stopped within -timeout"};
+    return failure{errc::timed_out,
+                   "the server " + last_requested_ + " has not stopped within -timeout"};
   }
 
   result<void> request_stop(const std::string& name) {
+    last_requested_ = name;
     if (!requested_.insert(name).second)
       return {};
     const std::string host(messages::cut_port(addresses_[name]).host);
@@ -205,10 +213,15 @@ class final_save {
       return {};
     }
     ctx_.out(fmt::format("Stopping the server {} at {}\n", name, host));
-    const auto ran =
-        cli::program_output({"/bin/sh", "-c", options_.stop_command, "sh", name, host});
-    return ran ? result<void>()
-               : failure{errc::failed, "-stop for " + name + ": " + ran.error().detail};
+    const auto seconds =
+        std::to_string(std::chrono::ceil<std::chrono::seconds>(options_.timeout).count());
+    const auto ran = cli::program_output({"/usr/bin/timeout", "--foreground", seconds, "/bin/sh",
+                                          "-c", options_.stop_command, "sh", name, host});
+    if (ran)
+      return {};
+    const auto& why = ran.error().detail;
+    return failure{errc::failed,
+                   "-stop has failed or timed out for " + name + why.substr(why.find(": "))};
   }
 
   result<fence_step> next_step() {
@@ -320,7 +333,7 @@ class final_save {
       const auto saved = try_snapshot();
       const auto committed = raft_number("commit_index");
       // With steady writers, this fails before the server is stopped.
-      std::this_thread::sleep_for(std::chrono::milliseconds{500});
+      pause_polling(std::chrono::milliseconds{500});
       version = log_version(log);
       // It also waits for an append that is under way.
       if (const auto confirmed = saved ? confirm_leadership() : saved.error(); !confirmed)
@@ -343,6 +356,7 @@ class final_save {
   std::string reported_leader_;
   std::map<std::string, std::string> addresses_;  // by node name
   std::set<std::string> requested_;
+  std::string last_requested_;
   fence_view view_;
   std::optional<fence_core> core_;
 };

@@ -2,30 +2,18 @@
 #pragma once
 
 #include <filesystem>
-#include <system_error>
-
-#include <fmt/format.h>
+#include <string>
 
 #include "messages/result.hpp"
 
 namespace troupe::agent {
 
-// Beside the state of a Consul server one of ours would start without a single key, and say
-// nothing.
-inline messages::result<void> refuse_consuls_state(const std::filesystem::path& data_dir) {
-  const auto theirs = data_dir / "raft";
-  std::error_code ignored;
-  const bool is_consuls = std::filesystem::exists(theirs / "raft.db", ignored) ||
-                          std::filesystem::exists(theirs / "wal", ignored) ||
-                          std::filesystem::exists(theirs / "snapshots", ignored);
-  if (!is_consuls || std::filesystem::exists(data_dir / "log", ignored))
-    return {};
-  return messages::failure{
-      messages::errc::conflict,
-      fmt::format(
-          "{} holds the state of a Consul server, which only Consul can read: run `consul snapshot "
-          "save` there, move that directory away, and start with -bootstrap-snapshot=FILE",
-          theirs.string())};
-}
+// Beside Consul's Raft state, a new server needs a snapshot that is at least as recent, or it would
+// start with less data and say nothing. `is_new` overrides what the directory's files suggest.
+messages::result<void> check_consul_state(const std::filesystem::path& data_dir,
+                                          const std::string& snapshot, bool is_new = false);
+
+// Once the snapshot has taken its place, so that Consul cannot start from it by accident.
+messages::result<void> set_consul_state_aside(const std::filesystem::path& data_dir);
 
 }  // namespace troupe::agent

@@ -104,11 +104,17 @@ result<void> node_data::refuse_copy(const storage::server_storage& server,
 }
 
 result<void> node_data::open_state(const node_security& security) {
-  if (auto empty = refuse_consuls_state(directory->path()); !empty)
-    return empty;
+  const auto& snapshot = config.source.bootstrap_snapshot().path();
+  if (auto fits = check_consul_state(directory->path(), snapshot); !fits)
+    return fits;
   auto opened = open_or_import(*directory, config, id);
   if (!opened)
     return opened.error();
+  // A start that has failed leaves an empty log behind.
+  if (auto done = snapshot.empty() ? check_consul_state(directory->path(), {}, opened->is_new)
+                                   : set_consul_state_aside(directory->path());
+      !done)
+    return done;
   for (const auto& warning : opened->warnings)
     actors::log::warn("storage: {}", warning);
   const auto& report = opened->machine->report();

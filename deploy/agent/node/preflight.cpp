@@ -175,7 +175,9 @@ result<agent_config> preflight_merged(messages::Config given, std::vector<std::s
       return valid.error();
   }
   if (config->server && found == consul_state::refused) {
-    if (const auto empty = refuse_consuls_state(config->data_dir); !empty)
+    if (const auto empty =
+            check_consul_state(config->data_dir, config->source.bootstrap_snapshot().path());
+        !empty)
       return empty.error();
   }
   for (const auto step : {preflight_definitions, preflight_paths, preflight_socket_owner,

@@ -7,6 +7,7 @@
 #include "deploy/agent/migrate/export/exporter.hpp"
 #include "messages/acl/built_in.hpp"
 #include "messages/acl/rules.hpp"
+#include "messages/go_compat/go_duration.hpp"
 #include "messages/text/hex.hpp"
 #include "storage/acl/acl_rows.hpp"
 #include "storage/acl/tables.hpp"
@@ -128,6 +129,12 @@ void export_acl_row(exporter& to, const saved_state& state) {
   }
   if (auto method = state.row<storage::acl_auth_method_table>()) {
     method->clear_token_name_format();
+    for (auto& [name, setting] : *method->mutable_config()->mutable_fields()) {
+      // Consul reads these only as nanoseconds.
+      if (const auto time = messages::parse_go_duration(setting.string_value());
+          time && messages::folded(name).ends_with("leeway"))
+        setting.set_number_value(static_cast<double>(time->count()));
+    }
     to.add(record_type::auth_method, to.encode(*method, "auth method " + method->name()));
   }
   if (const auto rule = state.row<storage::acl_binding_rule_table>()) {

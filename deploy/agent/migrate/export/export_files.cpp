@@ -156,6 +156,12 @@ result<void> write_consul_snapshot(const exported_state& state, const std::strin
 result<std::string> write_consul_directory(const exported_state& state, const fs::path& path) {
   if (std::error_code ignored; !fs::is_directory(path, ignored))
     return failure{errc::bad_request, path.string() + " is not a directory"};
+  if (std::error_code ignored;
+      !fs::is_empty(path, ignored) &&
+      std::ranges::none_of(std::array{"serf", "node-id", "raft", "raft.tmp"},
+                           [&](const char* name) { return is_present(path / name); }))
+    return failure{errc::bad_request,
+                   path.string() + " is neither empty nor an agent's data directory"};
   const auto directory = storage::data_directory::open(path);
   if (!directory)
     return directory.error();

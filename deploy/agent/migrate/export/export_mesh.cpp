@@ -55,6 +55,17 @@ void refuse_guards(exporter& to, const messages::extensions::extension_list& all
     to.report_widening("Consul lacks Envoy extensions, and these may deny requests.", subject);
 }
 
+// Without its peer, an override would apply to the local service of that name.
+void drop_peer_overrides(exporter& to, messages::UpstreamConfiguration& upstreams,
+                         const std::string& subject) {
+  auto& all = *upstreams.mutable_overrides();
+  const auto end =
+      std::remove_if(all.begin(), all.end(), [](const auto& each) { return !each.peer().empty(); });
+  if (end != all.end())
+    to.report_loss("Overrides for upstreams in a peer are left out.", subject);
+  all.erase(end, all.end());
+}
+
 void export_entry(exporter& to, messages::ConfigEntry entry) {
   namespace entries = messages::config_entries;
   const auto kind = entries::kind_of(entry);
@@ -63,6 +74,8 @@ void export_entry(exporter& to, messages::ConfigEntry entry) {
     return to.report_loss("Config entries of kinds that Consul lacks are left out.", subject);
   if (entry.has_service_intentions())
     deny_what_consul_cannot_check(to, *entry.mutable_service_intentions());
+  if (entry.service_defaults().has_upstream_config())
+    drop_peer_overrides(to, *entry.mutable_service_defaults()->mutable_upstream_config(), subject);
   refuse_guards(to, entry.service_defaults().envoy_extensions(), subject);
   refuse_guards(to, entry.proxy_defaults().envoy_extensions(), subject);
   if (entry.mesh().http().incoming().request_normalization().ByteSizeLong() > 0)

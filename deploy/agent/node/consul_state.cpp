@@ -1,0 +1,103 @@
+#include "deploy/agent/node/consul_state.hpp"
+
+#include <algorithm>
+#include <cerrno>
+#include <charconv>
+
+#include <fcntl.h>
+#include <fmt/format.h>
+#include <sys/file.h>
+#include <unistd.h>
+
+#include "actors/telemetry/log.hpp"
+#include "storage/consul_snapshot/verify.hpp"
+#include "storage/data_dir/data_directory.hpp"
+
+namespace troupe::agent {
+
+namespace {
+
+bool has_entry(const std::filesystem::path& folder, const char* name) {
+  std::error_code ignored;
+  return std::filesystem::exists(folder / name, ignored);
+}
+
+bool has_consul_state(const std::filesystem::path& raft) {
+  return has_entry(raft, "raft.db") || has_entry(raft, "wal") || has_entry(raft, "snapshots");
+}
+
+bool is_locked_by_consul(const std::filesystem::path& database) {
+  const int file = ::open(database.c_str(), O_RDONLY | O_CLOEXEC);
+  if (file < 0)
+    return false;
+  const bool is_locked = ::flock(file, LOCK_SH | LOCK_NB) != 0 && errno == EWOULDBLOCK;
+  ::close(file);
+  return is_locked;
+}
+
+// Their names are TERM-INDEX-TIME. The leader keeps each one that it has sent.
+std::uint64_t newest_consul_snapshot(const std::filesystem::path& raft) {
+  std::uint64_t newest = 0;
+  for (std::error_code ignored;
+       const auto& each : std::filesystem::directory_iterator(raft / "snapshots", ignored)) {
+    const auto name = each.path().filename().string();
+    std::uint64_t index = 0;
+    std::from_chars(name.data() + (name.find('-') + 1), name.data() + name.size(), index);
+    newest = std::max(newest, index);
+  }
+  return newest;
+}
+
+}  // namespace
+
+messages::result<void> check_consul_state(const std::filesystem::path& data_dir,
+                                          const std::string& snapshot, bool is_new) {
+  const auto raft = data_dir / "raft";
+  const auto refusal = [&](const std::string& rest) {
+    return messages::failure{messages::errc::conflict,
+                             raft.string() + " holds the state of a Consul server, " + rest};
+  };
+  if (!has_consul_state(raft) || (snapshot.empty() && !is_new && has_entry(data_dir, "log")))
+    return {};
+  if (snapshot.empty())
+    return refusal(
+        "which only Consul can read: start with -bootstrap-snapshot and the file of `troupe "
+        "migrate save`, or move that directory away to start without its data");
+  if (is_locked_by_consul(raft / "raft.db") || is_locked_by_consul(raft / "wal/wal-meta.db"))
+    return refusal("which is still running: stop the servers with `troupe migrate save`");
+  if (has_entry(data_dir, "cluster-id")) {
+    std::error_code ignored;
+    if (last_write_time(raft / "raft.db", ignored) <=
+        last_write_time(data_dir / "log/end", ignored))
+      return {};
+    return refusal(
+        "which ran after troupe. To start from the snapshot, move log, state, state.trusted, "
+        "snapshots and cluster-id out of the data directory; to keep troupe's state, move raft");
+  }
+  // The import reports a file that it cannot read.
+  std::error_code ignored;
+  const auto facts = std::filesystem::is_regular_file(snapshot, ignored)
+                         ? storage::consul::verify_any_archive(snapshot)
+                         : messages::failure{};
+  if (const auto newest = newest_consul_snapshot(raft); facts && facts->index() < newest)
+    return refusal(
+        fmt::format("up to index {}, but {} ends at {}: give the file of the last `troupe migrate "
+                    "save`, or move that directory away to accept the loss",
+                    newest, snapshot, facts->index()));
+  return {};
+}
+
+messages::result<void> set_consul_state_aside(const std::filesystem::path& data_dir) {
+  const auto raft = data_dir / "raft";
+  if (!has_consul_state(raft))
+    return {};
+  std::string name;
+  for (int number = 1; name.empty() || has_entry(data_dir, name.c_str()); ++number)
+    name = fmt::format("consul-raft-{}", number);
+  if (::rename(raft.c_str(), (data_dir / name).c_str()) != 0)
+    return storage::file_failure(errno, "moving", raft);
+  actors::log::info("storage: moved Consul's Raft state to {}", (data_dir / name).string());
+  return storage::sync_directory(data_dir);
+}
+
+}  // namespace troupe::agent
