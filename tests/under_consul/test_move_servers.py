@@ -118,6 +118,13 @@ def test_check_finds_what_would_stop_the_next_step(clusters, tmp_path):
     switch_servers(dc)
     assert "which has moved" in check()
     assert "Consul would not start" in check("-consul-version=1.14", default_intention_policy="deny")
+    server.api("POST", "query", {"Name": "a", "Template": {"Type": "name_prefix_match", "Regexp": "a\\C"}, "Service": {"Service": "a"}})
+    assert "[blocker] loss: Query templates" in check("-consul-version=1.14")
+    assert "Ready to move back" in check("-consul-version=1.14", "-accept-loss")
+    wrapper = tmp_path / "consul"  # which damages the export
+    wrapper.write_text(f'#!/bin/bash\nfor f; do [[ $f = -data-dir=* ]] && truncate -s9 ${{f#*=}}/raft/*/*/state.bin; done\n{CONSUL} "$@"')
+    wrapper.chmod(0o700)
+    assert "[blocker] consul: Consul did not load" in check("-consul-version=1.14", f"-consul-binary={wrapper}")
 
 
 def test_a_large_datacenter_moves(clusters):

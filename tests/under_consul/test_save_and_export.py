@@ -169,3 +169,18 @@ def test_an_export_lists_losses_and_never_widens_access(clusters, tmp_path):
     assert "db" not in str(server.api("GET", "config/service-defaults/web").get("UpstreamConfig"))
     actions = {(each["SourceName"], each["DestinationName"]): each["Action"] for each in server.api("GET", "connect/intentions")}
     assert actions == {("web", "jwt"): "deny", ("*", "jwt"): "deny", ("web", "header"): "allow", ("other", "header"): "deny"}
+
+
+def test_a_primary_cannot_go_back_before_its_secondaries_can_work_with_consul(clusters):
+    dc1 = clusters(binary=BINARY, acl=False)
+    dc2 = clusters(binary=BINARY, primary=dc1, config={"replicate": [{"prefix": "app/", "datacenter": "dc1"}]})
+
+    def blockers():
+        found = json.loads(dc1.servers[0].cli(BINARY, "migrate", "check", "-consul-version=1.14", "-format=json").stdout)["Findings"]
+        return {each["Topic"]: each["Subjects"] for each in found if each["Severity"] in ("blocker", "unchecked")}
+
+    eventually(lambda: blockers() == {"datacenters": ["s1.dc2"], "replication": ["dc2: app/"]}, "both blockers")
+    assert "move the primary datacenter dc1 back first" in dc2.servers[0].cli(BINARY, "migrate", "check", "-consul-version=1.14").stdout
+    del dc2.servers[0].config["replicate"]
+    dc2.servers[0].run(BINARY, "-serve-consul-wan")
+    eventually(lambda: not blockers(), "no blocker")

@@ -8,7 +8,7 @@ import time
 import pytest
 
 from support.access import ROOT, ask
-from support.agent import BINARY
+from support.agent import BINARY, has_logged
 from under_consul.cluster import eventually
 from under_consul.results import reduced
 from under_consul.switch import active_root, guide, holding_client, resolves, run_on, switch_servers, verify_leaf
@@ -154,7 +154,7 @@ def test_a_new_secondary_resolves_tokens_at_consul_and_serves_it_only_with_the_s
     dc2 = clusters(primary=dc1, binary=BINARY, config={"acl": {"enable_token_replication": False, "token_ttl": "2s"}})
     dc2.api("PUT", "kv/shared/a", "1")
     assert_replicates(dc1, dc2)
-    assert status(dc1.servers[0], "kv/shared/a?dc=dc2") == 500
+    assert status(dc1.servers[0], "kv/shared/a?dc=dc2") == 500 and has_logged(dc2.servers[0], "-serve-consul-wan")
     for each in (dc1, dc2):
         done = each.servers[0].cli(BINARY, "migrate", "check")
         assert done.returncode == 2 and "-serve-consul-wan" in done.stdout

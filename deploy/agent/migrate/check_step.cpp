@@ -1,5 +1,7 @@
 #include "deploy/agent/migrate/check_step.hpp"
 
+#include <algorithm>
+#include <cstdlib>
 #include <filesystem>
 #include <map>
 #include <set>
@@ -7,9 +9,9 @@
 #include <boost/json.hpp>
 #include <fmt/format.h>
 
+#include "deploy/agent/migrate/check_consul.hpp"
 #include "deploy/agent/migrate/export/exporter.hpp"
 #include "deploy/agent/node/preflight.hpp"
-#include "gateway/cli/commands/system_program.hpp"
 #include "gateway/cli/json_text.hpp"
 #include "messages/cluster/consul_member.hpp"
 
@@ -60,6 +62,7 @@ class step_check {
     else if (report_.servers_are_consul)
       check_members(ctx_.client, std::move(nodes), found_);
     check_federation();
+    check_server_count();
     check_server_files();
     if (!self.empty() && report_.is_local)
       found_.next_step = next_step();
@@ -120,7 +123,7 @@ class step_check {
     } else if (options_.goes_back) {
       const auto exported = export_state(*state, options_.accepts_loss, found_);
       if (exported)
-        check_voters(*exported);
+        check_export(*exported);
       else
         nodes = exported.error();
     }
@@ -130,11 +133,13 @@ class step_check {
     found_.add({severity::unchecked, "snapshot",
                 "The catalog, config entries, ACLs, peerings and the CA were not checked: " +
                     nodes.error().detail,
-                "Run the check again with a management token, while the servers have a leader."});
+                "Run the check again with a management token, while the servers have a leader. "
+                "After a server has joined or left, Consul needs one more write."});
     return {};
   }
 
-  void check_voters(const exported_state& state) {
+  void check_export(const exported_state& state) {
+    check_with_consul(options_.consul_binary, state, options_.paths, found_);
     const finding wrong{
         severity::blocker, "servers",
         "The export takes its voters from the service \"consul\", which does not match the live "
@@ -158,6 +163,45 @@ class step_check {
     return names;
   }
 
+  cli::object_list replicators_of(const std::string& datacenter) const {
+    const auto status = ctx_.client.expect<cli::object_list>("GET", "/v1/operator/replication",
+                                                             {{"dc", datacenter}});
+    if (!status)
+      found_.add({severity::unchecked, "replication", status.error().detail,
+                  "Use a token with operator:read, while that datacenter has a leader."},
+                 datacenter);
+    return status ? status->value : cli::object_list();
+  }
+
+  void check_key_replication(const std::string& datacenter) {
+    for (const auto& each : replicators_of(datacenter)) {
+      if (cli::text_at(each, "Kind") == "kv" &&
+          (cli::text_at(each, "Source") == report_.datacenter ||
+           cli::text_at(each, "Destination") == report_.datacenter))
+        found_.add({severity::blocker, "replication",
+                    "Keys cannot be replicated from or to Consul, which would also keep other "
+                    "replication from resuming.",
+                    "Remove these `replicate` blocks."},
+                   datacenter + ": " + cli::text_at(each, "Prefix"));
+    }
+  }
+
+  // By the running configuration, unless files say what the next start will use.
+  void check_server_count() {
+    const auto live = std::ssize(servers_.consul) + std::ssize(servers_.troupe);
+    const auto expected =
+        std::strtol(cli::number_at(settings_, "BootstrapExpect").c_str(), nullptr, 10);
+    if (moves() && live > 0 && live < expected)
+      found_.add(
+          {report_.servers_are_consul && options_.paths.empty() ? severity::blocker
+                                                                : severity::warning,
+           "servers",
+           fmt::format(
+               "Only {} of {} expected servers are alive. One that has left Raft is not stopped.",
+               live, expected),
+           "Start the others. If they are gone, lower bootstrap_expect, and give -config-dir."});
+  }
+
   void check_federation() {
     const auto require_open = [&](const agent_programs& servers) {
       for (const auto& name : servers.closed_to_consul)
@@ -170,6 +214,8 @@ class step_check {
     for (const auto& [name, servers] : others_) {
       if (has_consul || (moves() && !report_.servers_are_consul))
         require_open(servers);
+      if (moves() && !report_.servers_are_consul && !servers.troupe.empty())
+        check_key_replication(name);
     }
     if (has_consul && !moves())
       require_open(servers_);
@@ -236,34 +282,13 @@ class step_check {
       found_.add({severity::blocker, "data-dir",
                   "The data directory has the state of an earlier Consul server.",
                   "Move raft out of " + config.data_dir + "."});
-    std::vector<std::string> words{"/usr/bin/env", "--", options_.consul_binary, "version"};
-    const auto version = cli::program_output(words);
-    if (!version || version->find("troupe") != std::string::npos ||
-        !version->starts_with("Consul v"))
-      return found_.add(
-          {severity::unchecked, "configuration",
-           options_.consul_binary +
-               " is missing or is not Consul, so the configuration was not validated.",
-           "Give -consul-binary."});
-    words.back() = "validate";
-    words.insert(words.end(), options_.paths.begin(), options_.paths.end());
-    if (const auto valid = cli::program_output(words); !valid)
-      found_.add(
-          {severity::blocker, "configuration",
-           "Consul would not start: " +
-               valid.error().detail.substr(valid.error().detail.find(": ") + 2),
-           "Remove the settings that only troupe has, after replacing any that restrict access."});
   }
 
   bool is_replication_stopped() const {
     if (report_.servers_are_consul || is_primary())
       return false;
-    const auto status = ctx_.client.expect<cli::object_list>("GET", "/v1/operator/replication");
-    if (!status)
-      found_.add({severity::unchecked, "replication", status.error().detail,
-                  "Use a token with operator:read."});
     bool is_stopped = false;
-    for (const auto& each : status ? status->value : cli::object_list()) {
+    for (const auto& each : replicators_of(report_.datacenter)) {
       const auto state = cli::text_at(each, "State");
       is_stopped = is_stopped || state == "stopped";
       if (state == "failing" || state == "syncing")
@@ -307,6 +332,15 @@ class step_check {
   }
 
   std::string after_save() const {
+    if (!is_primary() || datacenters_on(&agent_programs::troupe).empty())
+      return start_commands();
+    return start_commands() +
+           "\nThen, in each secondary that runs troupe:\n  troupe operator replication resume "
+           "-source=" +
+           report_.datacenter;
+  }
+
+  std::string start_commands() const {
     const auto directory = cli::text_at(settings_, "DataDir");
     const auto* intro =
         "Then copy FILE to each server, and run there, with the agent's usual flags:";
@@ -338,7 +372,7 @@ void step_options::add_flags(messages::go_flags& flags) {
       .add("accept-loss", &accepts_loss,
            "On the way back, accept the loss of what Consul cannot hold.")
       .add("consul-binary", &consul_binary,
-           "Consul's program, which validates the configuration for the way back.");
+           "Consul's program, which tries the export and the configuration for the way back.");
 }
 
 messages::result<step_report> check_next_step(const cli::command_context& ctx,

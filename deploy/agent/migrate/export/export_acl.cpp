@@ -130,6 +130,10 @@ void export_acl_row(exporter& to, const saved_state& state) {
   if (auto method = state.row<storage::acl_auth_method_table>()) {
     method->clear_token_name_format();
     for (auto& [name, setting] : *method->mutable_config()->mutable_fields()) {
+      if (std::ranges::count(setting.list_value().values(), "EdDSA",
+                             &google::protobuf::Value::string_value) > 0)
+        to.report_loss("Logins fail while an auth method lists the algorithm EdDSA.",
+                       method->name());
       // Consul reads these only as nanoseconds.
       if (const auto time = messages::parse_go_duration(setting.string_value());
           time && messages::folded(name).ends_with("leeway"))

@@ -4,6 +4,7 @@
 #include <charconv>
 #include <utility>
 
+#include <boost/algorithm/string/erase.hpp>
 #include <boost/endian/conversion.hpp>
 
 #include "actors/rpc/consul/server_standing.hpp"
@@ -117,8 +118,13 @@ void export_data_row(exporter& to, const saved_state& state) {
   }
   if (const auto session = state.row<session_table>())
     return to.add(record_type::session, to.encode(*session, "session " + session->name()));
-  if (const auto query = state.row<prepared_query_table>())
+  if (const auto query = state.row<prepared_query_table>()) {
+    // Go lacks this escape, and Consul compiles each template as it starts.
+    if (boost::algorithm::erase_all_copy(query->template_().regexp(), R"(\\)").find(R"(\C)") !=
+        std::string::npos)
+      return to.report_loss(R"(Query templates with \C in Regexp are left out.)", query->name());
     return to.add(record_type::query, to.encode(*query, "query " + query->name()));
+  }
   if (const auto autopilot = state.row<autopilot_table>())
     return to.add(record_type::autopilot, to.encode(*autopilot, "autopilot"));
   if (const auto peering = state.row<peering_table>())
