@@ -148,9 +148,13 @@ def test_an_export_lists_losses_and_never_widens_access(clusters, tmp_path):
     server.api("PUT", "kv/brief?ttl=1h", "1")
     settings = {"JWKSURL": "https://127.0.0.1:1/keys", "ClockSkewLeeway": "5s"}
     server.api("PUT", "acl/auth-method", {"Name": "m", "Type": "jwt", "Config": settings})
+    for name in "Éé":
+        server.api("PUT", "catalog/register", {"Node": name, "Address": "127.0.0.9"})
     output = tmp_path / "consul.snap"
     done = export(server, "-accept-loss", f"-output={output}", saved(server, tmp_path / "a.snap"))
     assert done.returncode == 2 and "[blocker] access" in done.stdout and "service-defaults/guarded" in done.stdout
+    assert "differs only in case" in done.stdout
+    server.api("PUT", "catalog/deregister", {"Node": "é"})
     server.api("DELETE", "config/service-defaults/guarded")
     file = saved(server, tmp_path / "b.snap")
     for done in (

@@ -82,7 +82,7 @@ messages::result<std::string> target_datacenter(const gateway::cli::api_client& 
 messages::result<void> download_snapshot(const gateway::cli::api_client& client, int into,
                                          const std::function<void()>& on_progress) {
   std::string broken;
-  const auto done = client.download("/v1/snapshot", [&](std::string_view piece) {
+  auto done = client.download("/v1/snapshot", [&](std::string_view piece) {
     if (broken.empty() && !storage::write_all(into, piece))
       broken = std::strerror(errno);
     if (on_progress)

@@ -28,10 +28,11 @@ messages::result<std::string> run_consul(const std::string& binary,
 std::uint16_t unused_loopback_port() {
   boost::asio::io_context io;
   boost::asio::ip::tcp::socket socket(io);
-  boost::system::error_code ignored;
-  socket.open(boost::asio::ip::tcp::v4(), ignored);
-  socket.bind({boost::asio::ip::address_v4::loopback(), 0}, ignored);
-  return socket.local_endpoint(ignored).port();
+  boost::system::error_code error;
+  if (socket.open(boost::asio::ip::tcp::v4(), error) ||
+      socket.bind({boost::asio::ip::address_v4::loopback(), 0}, error))
+    return 0;
+  return socket.local_endpoint(error).port();
 }
 
 // Consul deletes peers.json once it has loaded the state. That file also replaces the real voters,
@@ -43,7 +44,7 @@ messages::result<void> load_in_consul(const std::string& binary, const exported_
     return written.error();
   const auto raft = (*folder)->path() / "raft";
   const auto port = unused_loopback_port();
-  const auto peers = fmt::format(R"([{{"id": "nobody", "address": "127.0.0.1:{}"}}])", port);
+  const auto peers = fmt::format(R"([{{"id": "absent", "address": "127.0.0.1:{}"}}])", port);
   for (const auto* name : {"peers.info", "peers.json"}) {
     if (auto done = storage::write_durably(raft / name, peers); !done)
       return done;

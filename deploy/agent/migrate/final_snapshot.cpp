@@ -291,9 +291,7 @@ class final_save {
     boost::system::error_code error;
     const boost::asio::ip::tcp::endpoint own(
         boost::asio::ip::make_address(messages::cut_port(addresses_.at(leader_)).host, error), 0);
-    socket.open(own.protocol(), error);
-    socket.bind(own, error);
-    return !error;
+    return !error && !socket.open(own.protocol(), error) && !socket.bind(own, error);
   }
 
   result<void> save_single_troupe(const std::string& directory) {

@@ -1,11 +1,15 @@
 #include "deploy/agent/migrate/export/exporter.hpp"
 
+#include <algorithm>
 #include <array>
 #include <charconv>
+#include <clocale>
+#include <cwctype>
 #include <utility>
 
 #include <boost/algorithm/string/erase.hpp>
 #include <boost/endian/conversion.hpp>
+#include <boost/locale/encoding_utf.hpp>
 
 #include "actors/rpc/consul/server_standing.hpp"
 #include "messages/catalog/service_ports.hpp"
@@ -85,6 +89,28 @@ class catalog_export {
   std::map<std::string, std::int32_t> server_ports_;
   std::set<std::string> left_out_;
 };
+
+// troupe ignores the case of ASCII letters in names, and Consul that of all letters.
+void refuse_merged_names(exporter& to, const saved_state& state, std::set<std::wstring>& seen) {
+  using namespace storage;
+  constexpr std::array folded_tables{node_table::slot, service_table::slot, check_table::slot,
+                                     config_entry_table::slot, prepared_query_by_name_table::slot};
+  const auto [slot, key] = state.where();
+  if (std::ranges::count(folded_tables, slot) == 0 ||
+      std::ranges::all_of(key, [](unsigned char each) { return each < 0x80; }))
+    return;
+  const auto subject = state.table() + " " + std::string(key);
+  static auto* const unicode = ::newlocale(LC_CTYPE_MASK, "C.UTF-8", nullptr);
+  if (unicode == nullptr)
+    return to.report_loss("Consul may merge these names. Comparing them needs the locale C.UTF-8.",
+                          subject);
+  auto lower = boost::locale::conv::utf_to_utf<wchar_t>(subject);
+  for (auto& each : lower)
+    each = static_cast<wchar_t>(::towlower_l(each, unicode));
+  if (!seen.insert(std::move(lower)).second)
+    to.report_widening(
+        "Consul would merge each of these with a record whose name differs only in case.", subject);
+}
 
 // Numbers that were given back are not used again.
 void export_virtual_ip(exporter& to, std::string_view key, std::string_view text) {
@@ -174,7 +200,7 @@ void exporter::report_loss(const std::string& text, const std::string& subject) 
 
 void exporter::report_widening(const std::string& text, const std::string& subject) {
   found_.add({severity::blocker, "access", text,
-              "Replace this protection and remove it, while troupe's servers run. -accept-loss "
+              "Replace it and remove it, while troupe's servers run. -accept-loss "
               "does not widen access."},
              subject);
 }
@@ -197,7 +223,9 @@ messages::result<exported_state> export_state(saved_state& state, bool accepts_l
   exporter to((source_index / rpc::export_index_step + 1) * rpc::export_index_step, accepts_loss,
               found);
   catalog_export catalog(to);
+  std::set<std::wstring> names;
   while (!state.at_end()) {
+    refuse_merged_names(to, state, names);
     catalog.add_row(state);
     export_data_row(to, state);
     export_acl_row(to, state);
