@@ -38,7 +38,7 @@ def keys_in_use():
 
 def faults():
     code = "\n".join(file.read_text() for file in AGENT.glob("*/*.[ch]pp") if not file.name.startswith(CARRIERS))
-    tests = "\n".join(file.read_text() for folder in ("process", "deploy", "gossip", "faults", "clients", "support")
+    tests = "\n".join(file.read_text() for folder in ("process", "deploy", "gossip", "faults", "clients", "support", "under_consul")
                       for file in (ROOT / "tests" / folder).rglob("*")
                       if file.suffix in (".py", ".cpp") and "check_settings" not in file.name)
     tests = tests.replace("\\n", " ")

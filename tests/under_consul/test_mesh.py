@@ -14,6 +14,7 @@ from support.mesh_traffic import HOST, Mesh, caller_of, dial, echoes, entry, gre
 from support.ports import free_port
 from support.transparent import greeted, leads_to, redirected_port, unmeshed, virtual_ip
 from under_consul.cluster import CONSUL, REFUSAL, eventually
+from under_consul.switch import HOLD, repeating, switch_servers
 
 pytestmark = pytest.mark.consul
 outbound_port = pytest.fixture(redirected_port, name="outbound_port")
@@ -82,6 +83,32 @@ def test_sidecars_on_mixed_hosts(clusters, envoys):
     for each in own:
         refused(old.to[each.id], each)
         eventually(lambda each=each: not is_echoed(each.to["old"]), "a refusal by Consul's proxy")
+
+
+def test_traffic_between_datacenters_continues_while_servers_switch(clusters, envoys):
+    dc1 = clusters()
+    dc2 = clusters(servers=3, primary=dc1)
+    first, second = (each.client(config=HOLD).run(BINARY) for each in (dc1, dc2))
+    for name, datacenter in (("db", "dc1"), ("api", "dc2")):
+        entry(first, "service-resolver", name, Redirect={"Datacenter": datacenter})
+    db = service(envoys, dc1, first, "db", to=["api"])
+    api = service(envoys, dc2, second, "api", to=["db"])
+    web = service(envoys, dc2, second, "web", "builtin", to=["api"])
+    paths = [(db.to["api"], api), (api.to["db"], db), (web.to["api"], api)]
+    intentions(first, "*", {"*": "allow"})
+    for _ in range(2):
+        for path in paths:
+            connects(*path)
+        with repeating(lambda: tuple(caller_of(port) for port, _ in paths)) as calls:
+            switch_servers(dc2)
+            second.wait_for_leader()
+        assert {result for _, result in calls} == {("api", "db", "api")}
+        intentions(first, "api", {"web": "deny"})
+        refused(web.to["api"], api)
+        first.api("DELETE", "config/service-intentions/api")
+        second.api("PUT", "agent/service/maintenance/api-sidecar-proxy?enable=true")
+        eventually(lambda: caller_of(db.to["api"]) is None, "the end of the endpoint in dc1")
+        second.api("PUT", "agent/service/maintenance/api-sidecar-proxy?enable=false")
 
 
 def test_the_default_policy_denies_and_a_revoked_token_ends(clusters, envoys):
