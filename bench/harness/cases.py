@@ -5,7 +5,7 @@ from dataclasses import dataclass, field
 from functools import partial
 from typing import Any
 
-from . import changing, lifecycle, repeated, typical_host, watching
+from . import changing, client_agent, interference, lifecycle, repeated, typical_host, watching
 from .agents import Agent
 from .cluster import Cluster, Setup
 from .measuring import Load
@@ -57,7 +57,7 @@ CACHED, UNCACHED, WRITES, WATCHES, OTHER = HEADINGS = (
     "Uncached reads: changed data, or a new query",
     "Writes",
     "Watches",
-    "Memory and failover",
+    "Memory, client agents and failover",
 )
 GET, PUT = http_load("GET"), http_load("PUT")
 
@@ -77,6 +77,16 @@ def latency(title: str) -> dict[str, str]:
 def per_agent(size: str) -> dict[str, str]:
     figures = {"server_us": "server CPU", "bytes": "bytes", "client_us": "client CPU"}
     return {name: f"One of {size} instances changes, {words} per agent" for name, words in figures.items()}
+
+
+def all_day(title: str) -> dict[str, str]:
+    return {"cpu_us": f"{title}, CPU per second", "megabytes": f"{title}, memory"}
+
+
+def stream_case(name: str, path: str) -> Case:
+    title = f"`{path.rstrip('?')}`"
+    rows = {"stream_us": f"{title} as a stream, client CPU", "blocking_us": f"{title} as a blocking query, client CPU"}
+    return Case(f"stream-{name}", partial(client_agent.change_stream, path=f"/v1/{path}"), rows)
 
 
 ONE_SERVER = [
@@ -103,6 +113,19 @@ CHANGING = [
     Case("txn", changing.transaction, cpu("A transaction of 50 keys"), WRITES),
     Case("value", changing.large_value, cpu("PUT of 100 KB"), WRITES),
 ]
+CLIENT_AGENT = [
+    Case("idle", client_agent.steady, all_day("An idle client agent")),
+    Case("host", partial(client_agent.steady, services=20), all_day("A client with 20 services and DNS"), OTHER),
+    Case("checks", partial(client_agent.steady, services=100, interval="1s"), all_day("100 HTTP checks a second"), published=False),
+    Case("filters", client_agent.filtered_reads, {"megabytes": "After 60 filtered reads of {size} instances, anonymous memory"}),
+]
+STREAMS = [
+    stream_case("health", "health/service/api?"),
+    stream_case("catalog", "catalog/service/api?"),
+    stream_case("checks", "health/checks/api?"),
+    stream_case("cached", "health/service/api?cached"),
+]
+INTERFERENCE = [Case("beside", interference.small_reads, {"kv_ms": "KV GET, p99", "dns_ms": "DNS lookup, p99"})]
 FANOUT = [
     Case("fanout-small", lambda turn: watching.fanout(turn, turn.cluster.small), per_agent("10")),
     Case("fanout-large", lambda turn: watching.fanout(turn, turn.cluster.large), per_agent("{size}"), WATCHES),
@@ -155,6 +178,9 @@ GROUPS = {
     "changing": Group(
         "Changing data", Setup(clients=1, instances=1, listed_keys=2), ["plain", "client", "large", "large-client"], CHANGING
     ),
+    "interference": Group("Small reads beside the slowest", Setup(clients=1), ["large", "large-client"], INTERFERENCE),
+    "streams": Group("One watched instance changes", Setup(clients=1, instances=1, listed_keys=2), ["client", "large-client"], STREAMS),
+    "client_agent": Group("A client agent", Setup(clients=1, instances=1, tls=True, acl=True), ["client"], CLIENT_AGENT),
     "fanout": Group("Ten watching agents", Setup(clients=10, instances=1), ["plain"], FANOUT),
     "deployment": Group("A rolling deployment", Setup(clients=3, instances=1), ["plain"], DEPLOYMENT),
     "datacenter": Group("Three servers", THREE, ["plain", "secure"], DATACENTER),

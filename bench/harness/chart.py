@@ -5,7 +5,9 @@ from html import escape
 
 from .agents import require
 from .cases import HEADINGS
-from .report import Run, number
+from .formatting import number
+from .report import Run
+from .sweep_report import median_ratio, worst_first
 
 WIDTH, LABELS, TOP, ROW, BAR = 860, 420, 70, 19, 12
 BETTER, WORSE, INK = "#3b7dd8", "#d9822b", "#7d8590"
@@ -21,6 +23,9 @@ def lines_of(run: Run) -> list[Line]:
     compared = [(each, ratio) for each in run.results if (ratio := each.ratio)]
     require(compared and not run.failures, "a chart needs a baseline, and a run without failures")
     lines: list[Line] = []
+    if swept := worst_first(run.sweep):
+        heading = f"Every route and kind of DNS query ({len({row.request for row in swept})} requests, two sizes)"
+        lines += [(heading, []), ("Median, CPU", [median_ratio(swept)]), (f"Worst: {swept[0].request}", [swept[0].ratio])]
     for heading in HEADINGS:
         rows: dict[str, list[float]] = {}
         for each, ratio in compared:
@@ -28,7 +33,7 @@ def lines_of(run: Run) -> list[Line]:
                 rows.setdefault(each.row, []).append(ratio)
         lines += [(heading, []), *rows.items()] if rows else []
     worst, ratio = min(compared, key=lambda pair: pair[1])
-    return [*lines, (f"Worst of all {len(compared)} results ({worst.column})", []), (worst.row, [ratio])]
+    return [*lines, (f"Worst of all {len(compared)} {'other ' if swept else ''}results ({worst.column})", []), (worst.row, [ratio])]
 
 
 def draw(run: Run) -> str:

@@ -5,13 +5,12 @@ import json
 import pathlib
 import statistics
 
+from . import sweep_report
 from .agents import BenchmarkError
+from .formatting import number, table
+from .sweep_report import Cost, SweepRow
 
 UNITS = {"us": " us", "ms": " ms", "megabytes": " MB", "bytes": " B", "rate": " per s", "count": ""}
-
-
-def number(value: float) -> str:
-    return f"{value:,.{0 if value >= 100 or value == 0 else 1 if value >= 2 else 2}f}"
 
 
 @dataclasses.dataclass(frozen=True)
@@ -47,15 +46,17 @@ class Run:
     facts: dict[str, str]
     results: list[Result] = dataclasses.field(default_factory=list)
     failures: list[str] = dataclasses.field(default_factory=list)
+    sweep: list[SweepRow] = dataclasses.field(default_factory=list)
 
     def save(self, file: pathlib.Path) -> None:
-        file.write_text(json.dumps(dataclasses.asdict(self)).replace(' {"table"', '\n{"table"') + "\n")
+        file.write_text(json.dumps(dataclasses.asdict(self)).replace(' {"table"', '\n{"table"').replace(']], ["', ']],\n["') + "\n")
 
     @classmethod
     def load(cls, file: pathlib.Path) -> "Run":
         try:
             saved = json.loads(file.read_text())
-            return cls(saved["names"], saved["facts"], [Result(**each) for each in saved["results"]], saved["failures"])
+            sweep = [SweepRow(request, nodes, [Cost(*each) for each in costs]) for request, nodes, costs in saved.get("sweep", [])]
+            return cls(saved["names"], saved["facts"], [Result(**each) for each in saved["results"]], saved["failures"], sweep)
         except (ValueError, KeyError, TypeError) as error:
             raise BenchmarkError(f"{file} was not written by --save: {error!r}") from error
 
@@ -65,11 +66,10 @@ class Run:
         lines += [f"- **Failed:** {failure}" for failure in self.failures]
         if len(self.names) > 1:
             lines += ["", f"A cell is **troupe's advantage** ({' / '.join(self.names)}). Below 1, troupe is worse."]
+        lines += sweep_report.markdown(self.sweep) if self.sweep else []
         tables: dict[str, dict[str, dict[str, str]]] = {}
         for each in self.results:
             tables.setdefault(each.table, {}).setdefault(each.row, {})[each.column] = each.cell()
         for title, rows in tables.items():
-            columns = list(next(iter(rows.values())))
-            lines += ["", f"## {title}", "", f"| | {' | '.join(columns)} |", "|---" * (1 + len(columns)) + "|"]
-            lines += [f"| {row} | {' | '.join(cells.values())} |" for row, cells in rows.items()]
+            lines += table(f"## {title}", list(next(iter(rows.values()))), {row: list(cells.values()) for row, cells in rows.items()})
         return "\n".join(lines)

@@ -7,6 +7,7 @@ import sys
 import time
 from concurrent.futures import ThreadPoolExecutor
 
+from . import sweep
 from .agents import FAILURES, BenchmarkError
 from .cases import GROUPS, MODES, Case, Group
 from .cluster import Cluster, Setup
@@ -83,3 +84,10 @@ class Runner:
                 run.failures.append(f"{job.case.name}: {error}")
                 print(f"error: {run.failures[-1]}", file=sys.stderr)
                 self.provide(set())
+
+    def run_sweep(self, run: Run) -> None:
+        self.provide(set())
+        try:
+            run.sweep = sweep.run(self.options, run.names)
+        except FAILURES as error:
+            run.failures.append(f"sweep: {error}")

@@ -16,7 +16,7 @@ from acl_matrix.tokens import SECRETS
 ENDLESS = {"/v1/agent/monitor", "/v1/agent/metrics/stream"}
 UPLOAD_ATTEMPTS = 20
 DNS_CACHE_SECONDS = 0.011  # just over limits::dns_rows_age_max
-RECORD_TYPES = {"A": 1, "NS": 2, "SOA": 6, "PTR": 12, "SRV": 33, "ANY": 255}
+RECORD_TYPES = {"A": 1, "NS": 2, "SOA": 6, "PTR": 12, "TXT": 16, "AAAA": 28, "SRV": 33, "ANY": 255}
 RESPONSE_CODES = ["NOERROR", "FORMERR", "SERVFAIL", "NXDOMAIN", "NOTIMP", "REFUSED"]
 # Words, with base64, key IDs and the placeholder of a redacted secret kept whole so that no name is found inside them.
 WORD = re.compile(r"-----BEGIN.*?-----END|\"Hash\": ?\"[^\"]*\"|(?:\w\w:)+\w\w|<hidden>|[\w-]+")
@@ -62,10 +62,14 @@ def http_outcome(agent, case, token, variables):
     return describe(case, response, text)
 
 
+def dns_query(case):
+    name = b"".join(bytes([len(label)]) + label.encode() for label in case.target.split("."))
+    return struct.pack("!6H", 1, 0, 1, 0, 0, 0) + name + struct.pack("!BHH", 0, RECORD_TYPES[case.method], 1)
+
+
 def dns_outcome(agent, case, token):
     """A DNS query carries no token: the agent uses its default token."""
-    name = b"".join(bytes([len(label)]) + label.encode() for label in case.target.split("."))
-    query = struct.pack("!6H", 1, 0, 1, 0, 0, 0) + name + struct.pack("!BHH", 0, RECORD_TYPES[case.method], 1)
+    query = dns_query(case)
     agent.manage("PUT", "/v1/agent/token/default", {"Token": SECRETS[token]})
     time.sleep(DNS_CACHE_SECONDS)  # Polling cannot tell the previous token's rows from an equal, fresh response.
     with socket.create_connection(("127.0.0.1", agent.ports["dns"]), TIMEOUT) as connection, connection.makefile("rb") as stream:

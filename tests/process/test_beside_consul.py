@@ -4,11 +4,13 @@ import contextlib
 import json
 import os
 import pathlib
+import re
 import subprocess
 from xml.etree import ElementTree
 
 import pytest
 
+from acl_matrix.observe import CASES
 from support.agent import BINARY
 
 ROOT = pathlib.Path(__file__).resolve().parents[2]
@@ -30,6 +32,8 @@ def bench(*arguments, status=0):
         ("fanout,deployment", "plain", 9),
         ("remote-get,remote-stall", "plain", 4),
         ("lone", "secure", 2),
+        ("streams,host,filters", "client", 11),
+        ("beside", "large", 2),
         ("trial-host", "secure", 3),
         ("failover,elections", "default-timing", 2),
         ("checked-put", "hashing", 2),
@@ -41,6 +45,25 @@ def test_loads_run_and_a_saved_run_gives_the_same_report(loads, modes, results, 
     assert "a label" in report
     assert len(json.loads(saved.read_text())["results"]) == results
     assert bench("--load", saved).stdout == report
+
+
+def test_the_sweep_runs_every_route_and_reports_the_worst(tmp_path):
+    saved, chart = tmp_path / "run.json", tmp_path / "chart.svg"
+    bench("--alone", BINARY, *TINY, "--size=20", "--only=sweep,dns", "--mode=plain", "--save", saved)
+    run = json.loads(saved.read_text())
+    assert {case.name for case in CASES} - {request for request, _, _ in run["sweep"]} == {"PUT /v1/agent/leave"}
+
+    def rows(request, usual, large, status=200, size=10):
+        return [[request, 5, [[usual, 200, 10], [60, status, 10]]], [request, 50, [[large, 200, size], [60, status, 10]]]]
+
+    run["sweep"] = rows("GET /a", 10, 10) + rows("GET /scan", 30, 120) + rows("GET /list", 5, 20, size=100) + rows("GET /b", 999, 999, 404)
+    run["results"][0]["rounds"] = [[1], [2]]
+    saved.write_text(json.dumps(run))
+    summary, worst, growing = bench("--load", saved, "--chart", chart).stdout.split("###")
+    assert "| **6.0** | **3.0** |" in summary and "| Requests below 1 | 0 | 1 |" in summary
+    assert re.findall(r"GET /(\w+)", worst) == ["scan", "list", "a"]
+    assert re.findall(r"GET /(\w+)", growing) == ["scan"]
+    assert "Median, CPU|4.5|Worst: GET /scan|0.50" in "|".join(each.text for each in ElementTree.parse(chart).iterfind("{*}text"))
 
 
 def test_the_chart_shows_the_worst_result_even_if_its_row_is_not_charted(tmp_path):

@@ -1,0 +1,93 @@
+"""What one client agent costs: all day, for a change stream, and after large reads."""
+
+import contextlib
+import http.server
+import socket
+import threading
+import time
+from collections.abc import Iterator
+
+from .agents import HOST, TIMEOUT, memory_bytes, require, wait_for
+from .changing import REGISTER
+from .data import count_instances, new_version
+from .measuring import CpuMeter, Figures, Round, cpu_us, settle
+from .watching import look_up
+
+LOOKUPS_PER_SECOND = 5
+SLOW_ROUND = 14  # a default round is then one check interval
+FILTERS = 60
+
+
+class Healthy(http.server.BaseHTTPRequestHandler):
+    def do_GET(self) -> None:
+        self.wfile.write(b"HTTP/1.0 200 OK\r\nContent-Length: 2\r\n\r\nok")
+
+
+@contextlib.contextmanager
+def checked_services(turn: Round, count: int, interval: str) -> Iterator[None]:
+    with http.server.HTTPServer((HOST, 0), Healthy) as target:
+        threading.Thread(target=target.serve_forever, args=[0.05], daemon=True).start()
+        check = {"HTTP": f"http://{HOST}:{target.server_port}/", "Interval": interval, "Status": "passing"}
+        for n in range(count):
+            turn.target.request("/v1/agent/service/register", {"Name": f"checked-{n}", "Port": 8080, "Check": check})
+        if turn.seconds * SLOW_ROUND >= 1:  # a check's first result is a write
+            wait_for(lambda: turn.target.request("/v1/agent/checks").count(b"200 OK") == count, "the first results", 0.2)
+        yield
+        require(b'"critical"' not in turn.target.request("/v1/agent/checks"), "a check has failed")
+        for n in range(count):
+            turn.target.request(f"/v1/agent/service/deregister/checked-{n}", b"")
+        target.shutdown()
+
+
+def steady(turn: Round, services: int = 0, interval: str = "10s") -> Figures:
+    """A host with services also makes DNS lookups."""
+    with checked_services(turn, services, interval), socket.socket(type=socket.SOCK_DGRAM) as resolver:
+        resolver.settimeout(TIMEOUT)
+        settle([turn.target])
+        began, before = time.monotonic(), cpu_us([turn.target])
+        while time.monotonic() < began + turn.seconds * SLOW_ROUND:
+            look_up(resolver, [turn.target], [turn.cluster.small] if services else [])
+            time.sleep(1 / LOOKUPS_PER_SECOND)
+        used = (cpu_us([turn.target]) - before) / (time.monotonic() - began)
+        return {"cpu_us": used, "megabytes": memory_bytes(turn.target.process, "VmRSS") / 1e6}
+
+
+def filtered_reads(turn: Round) -> Figures:
+    service = turn.cluster.large
+    for _ in range(FILTERS):
+        body = turn.target.request(f"{service.health}?filter=Node.Node!=%22{service.node(service.pick())['Node']}%22")
+        require(count_instances(body) == service.size - 1, "wrong result of a filter")
+    return {"megabytes": memory_bytes(turn.target.process, "RssAnon") / 1e6}
+
+
+def follow(turn: Round, path: str, streams: bool) -> float:
+    """The client's CPU time for one change. Consul ignores ?stream, and is followed by blocking queries."""
+    service = turn.cluster.large
+    with turn.target.connect() as watcher, turn.cluster.servers[0].connect() as writer:
+        watcher.send(path + ("&stream=changes" if streams else ""))
+        response = watcher.http.getresponse()
+        streams = response.getheader("Content-Type") == "text/event-stream"
+        if not streams:
+            response.read()
+
+        def change() -> None:
+            version = new_version()
+            instance = service.instance(service.pick(), version)
+            instance["Check"]["Output"] = version
+            writer.request(REGISTER, instance)
+            if streams:
+                require(any(version.encode() in line for line in response), "the stream has ended")
+            else:
+                wait_for(lambda: version.encode() in watcher.request(f"{path}&index={watcher.index}"), "the change")
+
+        change()
+        change()
+        meter, changes = CpuMeter([turn.target]), 0
+        for _ in turn.repetitions():
+            change()
+            changes += 1
+        return meter.stop() / changes
+
+
+def change_stream(turn: Round, path: str) -> Figures:
+    return {"stream_us": follow(turn, path, True), "blocking_us": follow(turn, path, False)}
