@@ -55,7 +55,15 @@ bool rule<m::Propose>::settles_slowly(const m::Propose& request) {
     return false;
   if (command.acl().has_bootstrap())  // reads and deletes the reset file
     return true;
-  return command.has_config_entry_set() || command.ByteSizeLong() > m::limits::io_thread_bytes_max;
+  // Even a short regular expression can take long to compile.
+  const auto& entry = command.config_entry_set().entry();
+  const bool has_no_pattern =
+      entry.has_mesh() || entry.has_exported_services() ||
+      (entry.has_service_defaults() && entry.service_defaults().envoy_extensions().empty()) ||
+      (entry.has_proxy_defaults() && entry.proxy_defaults().envoy_extensions().empty()) ||
+      (entry.has_service_resolver() && entry.service_resolver().subsets().empty());
+  return (command.has_config_entry_set() && !has_no_pattern) ||
+         command.ByteSizeLong() > m::limits::io_thread_bytes_max;
 }
 
 bool rule<m::Propose>::is_public(const m::Propose& request) {

@@ -2,6 +2,7 @@
 
 #include <set>
 #include <string>
+#include <unordered_map>
 #include <utility>
 
 #include "actors/blocking_query/keep_if.hpp"
@@ -9,7 +10,9 @@
 #include "actors/catalog/imported/queries.hpp"
 #include "actors/catalog/meta_pairs.hpp"
 #include "actors/catalog/requests.hpp"
+#include "messages/catalog/service_ports.hpp"
 #include "storage/catalog/catalog_counts.hpp"
+#include "storage/catalog/catalog_rows.hpp"
 #include "storage/catalog/tables.hpp"
 
 namespace troupe::actors::reads {
@@ -25,27 +28,27 @@ namespace {
 // does, with the tags of those that do.
 void keep_services(const read_transaction& txn, const m::ReadOptions& options,
                    const expression& filter, acl_view& view, m::Services& out) {
-  m::Services kept;
-  for (const auto& [name, unfiltered] : out.services()) {
-    m::ServiceSelection selection;
-    selection.set_service(name);
-    m::ServiceNodes instances;
-    storage::read_service_nodes(txn, selection, instances);
-    view.filter(instances);
-    std::set<std::string> tags;
-    bool any = false;
-    for (const auto& row : instances.nodes()) {
-      // Names that differ in case alone are found together, and are two services here.
-      if (row.service_name() != name || !has_pairs(row.node_meta(), options.node_meta()) ||
-          !filter.matches(row))
-        continue;
-      any = true;
-      tags.insert(row.service_tags().begin(), row.service_tags().end());
-    }
-    if (any)
-      (*kept.mutable_services())[name].mutable_tags()->Assign(tags.begin(), tags.end());
-  }
-  out = std::move(kept);
+  std::unordered_map<std::string, std::set<std::string>> tags;
+  const bool sees_all = reads_whole_catalog(view);
+  // The filtered header must not depend on the meta of a hidden node.
+  storage::for_each_node(
+      txn, sees_all ? options.node_meta() : meta_map(), [&](const m::Node& node) {
+        const bool is_selected = has_pairs(node.meta(), options.node_meta());
+        for (auto& service : storage::services_of_node(txn, node.node())) {
+          if ((!sees_all && !view.shows_instance(node.node(), service.service())) || !is_selected)
+            continue;
+          const auto listed = tags.find(service.service());
+          if (listed != tags.end() && std::ranges::all_of(service.tags(), [&](const auto& tag) {
+                return listed->second.contains(tag);
+              }))
+            continue;
+          m::fill_default_port(service);
+          if (const auto row = storage::flat_row(node, std::move(service)); filter.matches(row))
+            tags[row.service_name()].insert(row.service_tags().begin(), row.service_tags().end());
+        }
+      });
+  for (const auto& [name, all] : tags)
+    (*out.mutable_services())[name].mutable_tags()->Assign(all.begin(), all.end());
 }
 
 }  // namespace
@@ -59,12 +62,15 @@ std::uint64_t query<m::NodesQuery>::run(const read_transaction& txn, const m::No
   if (imported::is_asked(request))
     return imported::run(txn, request, filter, view, out);
   row_selection rows(txn, to.sharing, *out.mutable_nodes());
-  if (request.at_address().empty())
-    rows.load(storage::node_source(), [&](bool) { storage::read_nodes(txn, out); });
-  else
-    storage::read_nodes_at(txn, request.at_address(), out);
-  keep_readable(view, rows);
   const auto& meta = request.options().node_meta();
+  if (!request.at_address().empty()) {
+    storage::read_nodes_at(txn, request.at_address(), out);
+  } else if (!meta.empty() && view.may_read_all(resource::node)) {
+    storage::for_each_node(txn, meta, [&](m::Node& node) { *out.add_nodes() = std::move(node); });
+  } else {
+    rows.load(storage::node_source(), [&](bool) { storage::read_nodes(txn, out); });
+  }
+  keep_readable(view, rows);
   rows.keep_if([&](const m::Node& node) {
     return (meta.empty() || has_pairs(node.meta(), meta)) && filter.matches(node);
   });
@@ -127,13 +133,14 @@ std::uint64_t query<m::ServicesQuery>::run(const read_transaction& txn,
   if (request.as_text() && reads_services && !by_meta && options.filter().empty())
     return storage::read_services_text(txn, out);
   const bool meta_last = by_meta && !(reads_services && view.may_read_all(resource::node));
-  const auto found_at = meta_last ? storage::read_services(txn, {}, out)
-                                  : storage::read_services(txn, options.node_meta(), out);
+  if (meta_last || !options.filter().empty()) {
+    keep_services(txn, options, filter, view, out);
+    // A filter may select by node.
+    return with_nodes(txn, storage::largest_index(txn, {storage::index_names::services}));
+  }
+  const auto found_at = storage::read_services(txn, options.node_meta(), out);
   view.filter(out);
-  if (!meta_last && options.filter().empty())
-    return found_at;
-  keep_services(txn, options, filter, view, out);
-  return with_nodes(txn, found_at);  // a filter may select by node
+  return found_at;
 }
 
 watch_interest query<m::ServicesQuery>::interest(const read_transaction&,

@@ -185,10 +185,8 @@ std::uint64_t query<m::NodeSummariesQuery>::version(const read_transaction& txn,
 
 std::uint64_t query<m::CatalogOverviewQuery>::run(const read_transaction& txn,
                                                   const m::CatalogOverviewQuery&, const expression&,
-                                                  acl_view&, kept_overviews& kept,
-                                                  m::CatalogOverview& out) {
-  const auto services = kept.as_of(txn);
-  return services ? storage::read_catalog_overview(txn, *services, out) : 0;
+                                                  acl_view&, m::CatalogOverview& out) {
+  return storage::read_catalog_overview(txn, out);
 }
 watch_interest query<m::CatalogOverviewQuery>::interest(const read_transaction&,
                                                         const m::CatalogOverviewQuery&) {

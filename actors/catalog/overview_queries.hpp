@@ -56,7 +56,7 @@ struct query<messages::CatalogOverviewQuery> {
   static std::uint64_t run(const storage::read_transaction& txn,
                            const messages::CatalogOverviewQuery&,
                            const messages::filter::expression&, acl_view& view,
-                           kept_overviews& kept, messages::CatalogOverview& out);
+                           messages::CatalogOverview& out);
   static watch_interest interest(const storage::read_transaction&,
                                  const messages::CatalogOverviewQuery&);
   static std::uint64_t version(const storage::read_transaction& txn,

@@ -121,11 +121,17 @@ void propose_if_unchanged(m::Propose write, std::int64_t index, caf::response_pr
           [promise](const caf::error& why) mutable { promise.deliver(why); });
 }
 
+m::CommandResult already_written() {
+  m::CommandResult result;
+  result.set_done(true);
+  return result;
+}
+
 // False: it needs no review. Neither does a bootstrap entry: refusing it would drop its denies too.
 bool propose_after_review(const m::Propose& request, m::EntryReviewQuery query,
                           router::router_state& router) {
   if (is_servers_own_write(request.context()) ||
-      !reads::needs_entry_review(query.kind(), query.entry()))
+      (!query.has_entry() && !reads::needs_entry_review(query.kind(), {})))
     return false;
   const auto& origin = request.origin_datacenter();
   query.set_datacenter(router.needs().datacenter);
@@ -136,6 +142,8 @@ bool propose_after_review(const m::Propose& request, m::EntryReviewQuery query,
           [promise, write = request, &router](const m::EntryReview& review) mutable {
             if (!review.refusal().empty())
               promise.deliver(to_caf({m::errc::failed, review.refusal()}));
+            else if (review.is_unchanged())
+              promise.deliver(already_written());
             else if (review.has_cas())
               propose_if_unchanged(std::move(write), review.cas(), promise, router);
             else

@@ -267,7 +267,14 @@ std::uint64_t query<m::EntryReviewQuery>::run(const storage::read_transaction& t
                                               const m::EntryReviewQuery& request,
                                               const m::filter::expression& /*filter*/,
                                               m::EntryReview& out) {
-  entry_review(txn, request).run(out);
+  const auto stored =
+      request.has_entry() && !request.uses_cas()
+          ? txn.get<config_entry_table>(config_entry_table::key(request.kind(), request.name()))
+          : std::nullopt;
+  if (stored && m::config_entries::are_equal(*stored, request.entry()))
+    out.set_is_unchanged(true);
+  else if (needs_entry_review(request.kind(), request.entry()))
+    entry_review(txn, request).run(out);
   return storage::largest_index(txn, {storage::index_names::config_entries});
 }
 

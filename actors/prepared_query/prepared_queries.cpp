@@ -59,10 +59,11 @@ watch_interest query<m::PreparedQueryGet>::interest(const read_transaction&,
 std::uint64_t query<m::PreparedQueryExecute>::run(const read_transaction& txn,
                                                   const m::PreparedQueryExecute& request,
                                                   const expression&, acl_view& view,
-                                                  m::PreparedQueryResult& out) {
+                                                  const list_output<m::PreparedQueryResult>& to) {
+  auto& out = to.reply;
   if (request.has_definition()) {
     out.set_known(true);
-    execute_query(txn, request.definition(), request, view, out);
+    execute_query(txn, request.definition(), request, view, to);
     return index_of_none;
   }
   const auto found = resolve_query(txn, request.id_or_name());
@@ -81,7 +82,7 @@ std::uint64_t query<m::PreparedQueryExecute>::run(const read_transaction& txn,
                    "Service.Datacenters"});
   } else if (found->known) {
     out.set_known(true);
-    execute_query(txn, found->query, request, view, out);
+    execute_query(txn, found->query, request, view, to);
     if (out.instances().empty() && found->query.service().has_failover())
       *out.mutable_definition() = found->query;
   }

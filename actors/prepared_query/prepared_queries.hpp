@@ -35,7 +35,7 @@ struct query<messages::PreparedQueryExecute> : prepared_query_read {
   static std::uint64_t run(const storage::read_transaction& txn,
                            const messages::PreparedQueryExecute& request,
                            const messages::filter::expression&, acl_view& view,
-                           messages::PreparedQueryResult& out);
+                           const list_output<messages::PreparedQueryResult>& to);
   static watch_interest interest(const storage::read_transaction&,
                                  const messages::PreparedQueryExecute&);
 };

@@ -7,10 +7,12 @@
 #include <utility>
 
 #include "actors/blocking_query/acl_view.hpp"
+#include "actors/catalog/catalog_rows.hpp"
 #include "actors/catalog/meta_pairs.hpp"
 #include "actors/catalog/nearest_first.hpp"
 #include "actors/catalog/requests.hpp"
 #include "actors/prepared_query/requests.hpp"
+#include "messages/network/ip_address.hpp"
 #include "messages/prepared_query/query_template.hpp"
 #include "storage/catalog/read_catalog.hpp"
 #include "storage/peering/imported_catalog.hpp"
@@ -26,8 +28,6 @@ using storage::folded;
 using storage::read_transaction;
 
 namespace {
-
-using instances = google::protobuf::RepeatedPtrField<m::CheckServiceNode>;
 
 // How far down the agent's own node is looked for, to be put first.
 constexpr int own_node_places = 10;
@@ -55,26 +55,34 @@ bool has_tags(const m::CheckServiceNode& row, const m::QueryService& wanted) {
   });
 }
 
-void keep_wanted(const m::QueryService& wanted, instances& rows) {
-  const auto unwanted = [&](const m::CheckServiceNode& row) {
-    return !(is_healthy(row, wanted) && has_pairs(row.node().meta(), wanted.node_meta()) &&
-             has_pairs(row.service().meta(), wanted.service_meta()) && has_tags(row, wanted));
-  };
-  rows.erase(std::remove_if(rows.begin(), rows.end(), unwanted), rows.end());
+bool is_wanted_by(const m::QueryService& wanted, const m::CheckServiceNode& row) {
+  return is_healthy(row, wanted) &&
+         (wanted.node_meta().empty() || has_pairs(row.node().meta(), wanted.node_meta())) &&
+         (wanted.service_meta().empty() ||
+          has_pairs(row.service().meta(), wanted.service_meta())) &&
+         has_tags(row, wanted);
+}
+
+const std::string& node_name_in(const m::CheckServiceNode& row) {
+  return row.node().node();
 }
 
 // Fisher and Yates', so that every server's library orders alike for one seed.
-void shuffle(instances& rows, std::uint64_t seed) {
+void shuffle_rows(auto& rows, std::uint64_t seed) {
   std::mt19937_64 random(seed);
-  for (int left = rows.size(); left > 1; --left)
-    rows.SwapElements(left - 1, static_cast<int>(random() % static_cast<std::uint64_t>(left)));
+  for (auto left = std::ssize(rows); left > 1; --left)
+    std::iter_swap(rows.begin() + (left - 1),
+                   rows.begin() + static_cast<int>(random() % static_cast<std::uint64_t>(left)));
 }
 
 std::string node_with_address(const read_transaction& txn, const std::string& address) {
   if (address.empty())
     return {};
   m::Nodes all;
-  storage::read_nodes(txn, all);
+  if (m::ip_address_bytes(address).empty())
+    storage::read_nodes(txn, all);
+  else
+    storage::read_nodes_at(txn, address, all);
   for (const auto& node : all.nodes()) {
     if (node.address() == address)
       return node.node();
@@ -97,10 +105,10 @@ std::string near_node(const read_transaction& txn, const m::QueryService& wanted
 }
 
 // The distance of a node to itself is not always the least that is measured.
-void put_first(const std::string& node, instances& rows) {
-  for (int i = 0; i < std::min(rows.size(), own_node_places); ++i) {
-    if (folded(rows[i].node().node()) == folded(node))
-      return rows.SwapElements(0, i);
+void put_first(const std::string& node, auto& rows) {
+  for (int i = 0; i < own_node_places && i < std::ssize(rows); ++i) {
+    if (folded(node_name_in(rows.begin()[i])) == folded(node))
+      return std::iter_swap(rows.begin(), rows.begin() + i);
   }
 }
 
@@ -128,7 +136,8 @@ result<resolved_query> resolve_query(const read_transaction& txn, std::string_vi
 
 void execute_query(const read_transaction& txn, const m::PreparedQuery& query,
                    const m::PreparedQueryExecute& request, acl_view& view,
-                   m::PreparedQueryResult& out) {
+                   const list_output<m::PreparedQueryResult>& to) {
+  auto& out = to.reply;
   if (!query.token().empty())
     view.use_token(query.token());
   const auto& wanted = query.service();
@@ -137,8 +146,12 @@ void execute_query(const read_transaction& txn, const m::PreparedQuery& query,
   if (request.connect() || wanted.connect())
     selection.set_by(m::ServiceSelection::CONNECT);
   m::ServiceHealth found;
-  if (wanted.peer().empty()) {
-    storage::read_service_health(txn, selection, found);
+  row_selection rows(txn, to.sharing, *found.mutable_instances());
+  const auto read = [&](bool /*whole*/) { storage::read_service_health(txn, selection, found); };
+  if (wanted.peer().empty() && storage::instance_source::covers(txn, selection)) {
+    rows.load(storage::instance_source(selection, true), read);
+  } else if (wanted.peer().empty()) {
+    read(true);
   } else {
     const storage::imported_catalog imports(txn, wanted.peer());
     imports.for_each(selection, [&](auto& row) { *found.add_instances() = std::move(row); });
@@ -147,20 +160,20 @@ void execute_query(const read_transaction& txn, const m::PreparedQuery& query,
     if (view.may_read_all(resource::service))
       out.mutable_meta()->set_peer_synced_until(imports.synced_until());
   }
-  view.filter(found);
-  auto& rows = *found.mutable_instances();
-  keep_wanted(wanted, rows);
-  shuffle(rows, request.shuffle_seed());
-  if (const auto near = near_node(txn, wanted, request); !near.empty()) {
-    nearest_first(txn, near, rows, [](const auto& row) { return row.node().node(); });
-    put_first(near, rows);
-    out.set_sorted(wanted.near() != "_ip");
-  }
-  if (request.limit() > 0 && rows.size() > request.limit())
-    rows.DeleteSubrange(static_cast<int>(request.limit()),
-                        rows.size() - static_cast<int>(request.limit()));
+  keep_readable(view, rows);
+  rows.keep_if([&](const m::CheckServiceNode& row) { return is_wanted_by(wanted, row); });
+  const auto near = near_node(txn, wanted, request);
+  out.set_sorted(!near.empty() && wanted.near() != "_ip");
+  rows.visit([&](auto& all) {
+    shuffle_rows(all, request.shuffle_seed());
+    nearest_first(txn, near, all, node_name_in);
+    if (!near.empty())
+      put_first(near, all);
+    if (request.limit() > 0 && std::ssize(all) > request.limit())
+      all.erase(all.begin() + request.limit(), all.end());
+  });
   out.set_service(wanted.service());
-  out.mutable_instances()->Swap(&rows);
+  out.mutable_instances()->Swap(&rows.unshare());  // the router looks at them, for failover
   *out.mutable_dns() = query.dns();
 }
 

@@ -4,6 +4,7 @@
 
 #include <string_view>
 
+#include "actors/blocking_query/query.hpp"
 #include "messages/prepared_query/query.pb.h"
 #include "messages/result.hpp"
 #include "storage/lmdb/transaction.hpp"
@@ -26,6 +27,6 @@ messages::result<resolved_query> resolve_query(const storage::read_transaction& 
 // caller's.
 void execute_query(const storage::read_transaction& txn, const messages::PreparedQuery& query,
                    const messages::PreparedQueryExecute& request, acl_view& view,
-                   messages::PreparedQueryResult& out);
+                   const list_output<messages::PreparedQueryResult>& to);
 
 }  // namespace troupe::actors::reads

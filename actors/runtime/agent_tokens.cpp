@@ -88,6 +88,8 @@ messages::result<std::vector<agent_token>> agent_tokens::configure(const all_sec
 
 void agent_tokens::use(std::size_t slot, std::string secret) {
   const std::lock_guard lock(guard_);
+  if (secrets_[slot] == secret)
+    return;
   is_set_[slot] = !secret.empty();
   secrets_[slot] = std::move(secret);
   notify_changed();

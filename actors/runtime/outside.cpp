@@ -23,7 +23,7 @@ std::chrono::steady_clock::time_point steady_now() {
 std::uint64_t random_seed() {
   if (auto* clock = virtual_clock::installed)
     return clock->random_seed();
-  std::random_device source;
+  thread_local std::random_device source;  // constructing one runs CPUID, which traps in a VM
   return (std::uint64_t{source()} << 32) | source();
 }
 

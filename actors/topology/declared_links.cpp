@@ -58,6 +58,8 @@ class link_reader {
       if (!row || !shows_instance_at(txn_, view_, key, row->service()))
         continue;
       auto& own = member(storage::connect_target(*row));
+      if (row->kind() == "connect-proxy")
+        own.proxy_names.insert(m::folded(row->service()));
       own.is_native = own.is_native || row->connect().native();
       own.is_transparent = own.is_transparent || row->proxy().mode() == "transparent";
       for (const auto& each : row->proxy().upstreams()) {

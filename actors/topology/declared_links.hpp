@@ -24,6 +24,7 @@ struct mesh_member {
   bool is_transparent = false;  // any of its proxies
   bool is_native = false;
   std::set<service_address> upstreams = {};
+  std::set<std::string> proxy_names = {};  // folded
 };
 
 struct declared_links {

@@ -1,6 +1,7 @@
 // One service's upstreams and downstreams, as Consul's UI asks for them.
 #include <algorithm>
 #include <map>
+#include <optional>
 #include <set>
 #include <string>
 
@@ -80,8 +81,29 @@ class neighbor_finder {
         view_(view),
         own_key_(m::folded(request.service())),
         links_(read_declared_links(txn, request.viewpoint().datacenter(), view)),
-        intentions_(txn, request.viewpoint()),
+
         targets_(txn, request.viewpoint().datacenter()) {}
+
+  // The services that find() needs, with their proxies. Unset: any may be a neighbor.
+  std::optional<std::set<std::string>> candidates() {
+    const auto& own = links_.members[own_key_];
+    if (own.is_transparent || own.is_native)
+      return std::nullopt;
+    std::set<std::string> names;
+    for (const auto& each : own.upstreams)
+      names.insert(m::folded(each.name));
+    auto proxies = own.proxy_names;
+    for (const auto& [key, other] : links_.members) {
+      if (names.contains(key) || other.is_transparent || other.is_native ||
+          std::ranges::any_of(other.upstreams,
+                              [this](const auto& each) { return leads_here(each); })) {
+        names.insert(key);
+        proxies.insert(other.proxy_names.begin(), other.proxy_names.end());
+      }
+    }
+    names.merge(proxies);
+    return names;
+  }
 
   void find(const m::ServicesOverview& services, m::ServiceTopology& out) {
     const auto& own = links_.members[own_key_];
@@ -110,7 +132,9 @@ class neighbor_finder {
 
  private:
   m::NeighborIntention decide(const std::string& source, const std::string& destination) const {
-    return summary_of(intentions_.decide(source, {}, destination), intentions_.default_allow());
+    if (!intentions_)
+      intentions_.emplace(txn_, request_.viewpoint());
+    return summary_of(intentions_->decide(source, {}, destination), intentions_->default_allow());
   }
 
   bool leads_here(const service_address& upstream) {
@@ -156,7 +180,7 @@ class neighbor_finder {
   reads::acl_view& view_;
   std::string own_key_;
   declared_links links_;
-  intention_index intentions_;
+  mutable std::optional<intention_index> intentions_;  // read at their first use
   chain_targets targets_;
 };
 
@@ -170,14 +194,18 @@ std::uint64_t query<m::ServiceTopologyQuery>::run(const storage::read_transactio
                                                   const m::ServiceTopologyQuery& request,
                                                   const m::filter::expression& /*filter*/,
                                                   acl_view& view, m::ServiceTopology& out) {
-  const auto counted = storage::service_overviews::as_of(txn, nullptr);
-  if (!counted)
-    return 0;
+  topology::neighbor_finder finder(txn, request, view);
+  // Any hidden instance marks the response as filtered.
+  const bool sees_all = view.may_read_all(resource::node) && view.may_read_all(resource::service);
   m::ServicesOverview services;
-  counted->read(txn, {}, services, [&view](std::string_view node, std::string_view service) {
-    return view.shows_instance(node, service);
-  });
-  topology::neighbor_finder(txn, request, view).find(services, out);
+  if (const auto names = sees_all ? finder.candidates() : std::nullopt) {
+    storage::read_named_services(txn, *names, services);
+  } else if (const auto counted = storage::service_overviews::as_of(txn, nullptr)) {
+    counted->read(txn, {}, services, [&view](std::string_view node, std::string_view service) {
+      return view.shows_instance(node, service);
+    });
+  }
+  finder.find(services, out);
   out.set_protocol(request.is_ingress() ? topology::ingress_protocol(txn, request.service())
                                         : storage::read_service_protocol(txn, request.service()));
   out.set_filtered(view.is_filtered());

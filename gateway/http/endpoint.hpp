@@ -95,6 +95,13 @@ m::result<Message> write_request(const api_request& http) {
   return request;
 }
 
+// Grows a long body in a few steps, since each copies it into new pages.
+inline void reserve_for_rows(std::string& body, std::size_t done, std::size_t all) {
+  constexpr std::size_t growth_max = 16;
+  if (done >= growth_max && done < all && (body.capacity() - body.size()) * done < 2 * body.size())
+    body.reserve(body.size() / done * std::min(all + all / 8, growth_max * done));
+}
+
 // The rows as a JSON array.
 template <class Rows>
 api_response array_response(const Rows& rows, const api_request& http);
@@ -116,8 +123,11 @@ api_response array_response(const Rows& rows, const api_request& http) {
   response.content_type = json_type;
   m::json_writer out(response.body, http.pretty);
   out.begin_array();
-  for (const auto& row : rows)
+  std::size_t done = 0;
+  for (const auto& row : rows) {
     out.message(row);
+    reserve_for_rows(response.body, ++done, static_cast<std::size_t>(std::size(rows)));
+  }
   out.end_array();
   return response;
 }

@@ -265,6 +265,24 @@ std::uint64_t read_nodes(const read_transaction& txn, messages::Nodes& out) {
   return largest_index(txn, {index_names::nodes});
 }
 
+void for_each_node(const read_transaction& txn,
+                   const google::protobuf::Map<std::string, std::string>& meta,
+                   const std::function<void(Node&)>& take) {
+  // A stored row has each value after its length, which takes one byte below 128.
+  std::vector<std::string> needles;
+  for (const auto& [key, value] : meta)
+    needles.push_back(
+        value.empty() || value.size() >= 128 ? value : static_cast<char>(value.size()) + value);
+  for (auto rows = txn.scan<node_table>(); rows.next();) {
+    if (std::ranges::any_of(needles, [&](const auto& each) {
+          return rows.raw().find(each) == std::string_view::npos;
+        }))
+      txn.refund_row();
+    else if (auto node = rows.value(); has_meta(node, meta))
+      take(node);
+  }
+}
+
 std::uint64_t read_nodes_at(const read_transaction& txn, std::string_view address,
                             messages::Nodes& out) {
   const auto prefix = address_table::of_nodes(messages::ip_address_bytes(address));
@@ -297,12 +315,10 @@ std::uint64_t read_services(const read_transaction& txn,
     return largest_index(txn, {index_names::services});
   }
   std::map<std::string, std::set<std::string>> tags;
-  for (auto nodes = txn.scan<node_table>(); nodes.next();) {
-    if (!has_meta(nodes.value(), node_meta))
-      continue;
-    for (const auto& service : services_of_node(txn, nodes.key()))
+  for_each_node(txn, node_meta, [&](const Node& node) {
+    for (const auto& service : services_of_node(txn, node.node()))
       tags[service.service()].insert(service.tags().begin(), service.tags().end());
-  }
+  });
   for (const auto& [name, all] : tags)
     (*out.mutable_services())[name].mutable_tags()->Assign(all.begin(), all.end());
   return largest_index(txn, {index_names::services, index_names::nodes});

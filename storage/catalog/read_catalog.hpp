@@ -3,6 +3,7 @@
 #pragma once
 
 #include <cstdint>
+#include <functional>
 #include <set>
 #include <string>
 #include <string_view>
@@ -17,6 +18,10 @@ namespace troupe::storage {
 std::string read_elsewhere(const read_transaction& txn, std::string_view service);
 
 std::uint64_t read_nodes(const read_transaction& txn, messages::Nodes& out);
+// Those that have all these pairs. `take` may move from them.
+void for_each_node(const read_transaction& txn,
+                   const google::protobuf::Map<std::string, std::string>& meta,
+                   const std::function<void(messages::Node&)>& take);
 // Who has an IP address, in whatever spelling: nodes, and the names of instances.
 std::uint64_t read_nodes_at(const read_transaction& txn, std::string_view address,
                             messages::Nodes& out);

@@ -1,5 +1,8 @@
 #include "storage/catalog/read_overview.hpp"
 
+#include <algorithm>
+#include <map>
+#include <set>
 #include <string>
 #include <utility>
 
@@ -11,6 +14,36 @@
 #include "storage/read_indexes.hpp"
 
 namespace troupe::storage {
+
+namespace {
+
+// Instances by the worst status of their own and their node's checks, without those that pass.
+std::map<std::string, check_tally> failing_by_service(const read_transaction& txn) {
+  std::map<std::string, check_tally> found;
+  std::set<std::string> counted;
+  for (const std::string_view status : {"critical", "warning"}) {
+    const auto count = [&](const messages::NodeService& instance) {
+      if (counted.insert(service_table::key(instance.node(), instance.id())).second)
+        found[instance.service()].add(status);
+    };
+    const auto prefix = check_by_status_table::of_status(status);
+    for (auto keys = txn.scan<check_by_status_table>(prefix); keys.next();) {
+      const auto check = txn.get<check_table>(keys.key().substr(prefix.size()));
+      if (!check || check->status() != status)
+        continue;
+      if (!check->service_id().empty()) {
+        if (const auto own =
+                txn.get<service_table>(service_table::key(check->node(), check->service_id())))
+          count(*own);
+      } else if (counted.insert(service_table::of_node(check->node())).second) {
+        std::ranges::for_each(services_of_node(txn, check->node()), count);
+      }
+    }
+  }
+  return found;
+}
+
+}  // namespace
 
 std::uint64_t overview_index(const read_transaction& txn) {
   return largest_index(txn, {index_names::nodes, index_names::services, index_names::checks});
@@ -86,10 +119,19 @@ void recount_node_summaries(const read_transaction& txn,
   }
 }
 
-std::uint64_t read_catalog_overview(const read_transaction& txn, const service_overviews& services,
-                                    messages::CatalogOverview& out) {
+std::uint64_t read_catalog_overview(const read_transaction& txn, messages::CatalogOverview& out) {
   read_health_counts(txn, out);
-  services.read_health(out);
+  const auto failing = failing_by_service(txn);
+  for (auto rows = txn.scan<service_list_table>(); rows.next();) {
+    auto& row = *out.add_services();
+    row.set_name(first_part(rows.key()));
+    row.set_total(static_cast<int>(read_instance_count(txn, row.name())));
+    if (const auto found = failing.find(row.name()); found != failing.end()) {
+      row.set_warning(found->second.warning);
+      row.set_critical(found->second.critical);
+    }
+    row.set_passing(row.total() - row.warning() - row.critical());
+  }
   return overview_index(txn);
 }
 

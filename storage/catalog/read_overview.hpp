@@ -26,7 +26,6 @@ void recount_node_summaries(const read_transaction& txn,
                             const std::function<bool(std::string_view service)>& is_visible,
                             messages::NodeSummaries& out);
 // Instances are counted by `services`.
-std::uint64_t read_catalog_overview(const read_transaction& txn, const service_overviews& services,
-                                    messages::CatalogOverview& out);
+std::uint64_t read_catalog_overview(const read_transaction& txn, messages::CatalogOverview& out);
 
 }  // namespace troupe::storage

@@ -11,6 +11,7 @@
 #include <utility>
 #include <vector>
 
+#include "storage/catalog/catalog_counts.hpp"
 #include "storage/catalog/catalog_rows.hpp"
 #include "storage/catalog/check_tally.hpp"
 #include "storage/catalog/entity_indexes.hpp"
@@ -62,9 +63,8 @@ struct counted_service {
   std::string name;  // folded
   std::uint64_t index = 0;
   std::vector<ServiceOverview> rows;  // several where names differ in nothing but letter case
-  std::map<std::string, counted_proxies> destinations;   // what its proxies stand for
-  std::map<std::string, messages::HealthCounts> health;  // of its instances, by the exact name
-  std::map<std::string, counted_instances> instances;    // without proxies and gateways
+  std::map<std::string, counted_proxies> destinations;  // what its proxies stand for
+  std::map<std::string, counted_instances> instances;   // without proxies and gateways
 };
 using counted_services = std::vector<std::shared_ptr<const counted_service>>;
 
@@ -124,16 +124,6 @@ struct row_under_way {
   }
 };
 
-void add_instance(messages::HealthCounts& counts, std::string_view worst) {
-  counts.set_total(counts.total() + 1);
-  if (worst == "critical")
-    counts.set_critical(counts.critical() + 1);
-  else if (worst == "warning")
-    counts.set_warning(counts.warning() + 1);
-  else
-    counts.set_passing(counts.passing() + 1);
-}
-
 // The instances of one folded name.
 class service_under_way {
  public:
@@ -147,7 +137,7 @@ class service_under_way {
       row.row.set_failing_count(row.row.failing_count() + 1);
     auto whole = own;
     whole += of_node;
-    add_instance(counted_.health[instance.service()], whole.worst());
+
     if (instance.kind() == "connect-proxy")
       count_proxy(instance, own, of_node);
     else if (instance.kind().empty())
@@ -214,30 +204,31 @@ class service_counter {
     for (auto keys = txn_.scan<service_by_name_table>(prefix); keys.next();) {
       const auto instance = txn_.get<service_table>(keys.key().substr(prefix.size()));
       if (instance && (!wanted_ || wanted_(whole_instance(txn_, *instance))))
-        service.add(*instance, tally_of(instance->node(), instance->id()),
-                    tally_of_node(instance->node()));
+        add_to(service, *instance);
     }
     return service.finish(name, index, datacenter_);
   }
 
  private:
-  check_tally tally_of(const std::string& node, const std::string& service_id) const {
-    check_tally tally;
-    for (const auto& check : checks_of_instance(txn_, node, service_id))
-      tally.add(check.status());
-    return tally;
-  }
-  const check_tally& tally_of_node(const std::string& node) {
-    const auto [known, is_new] = of_nodes_.try_emplace(node);
-    if (is_new)
-      known->second = tally_of(node, "");
-    return known->second;
+  void add_to(service_under_way& service, const NodeService& instance) const {
+    const auto node = read_node_counts(txn_, instance.node());
+    check_tally own;
+    if (node.warning() + node.critical() == 0) {  // as usual, and then no check has to be decoded
+      using by_instance = check_by_instance_table;
+      for (auto keys =
+               txn_.scan<by_instance>(by_instance::of_instance(instance.node(), instance.id()));
+           keys.next();)
+        ++own.passing;
+    } else {
+      for (const auto& check : checks_of_instance(txn_, instance.node(), instance.id()))
+        own.add(check.status());
+    }
+    service.add(instance, own, {node.own_passing(), node.own_warning(), node.own_critical()});
   }
 
   const read_transaction& txn_;
   const instance_choice& wanted_;
   std::string datacenter_;
-  std::map<std::string, check_tally> of_nodes_;
 };
 
 struct visible_services {
@@ -456,19 +447,6 @@ std::uint64_t service_overviews::read(const read_transaction& txn,
   return index;
 }
 
-void service_overviews::read_health(messages::CatalogOverview& out) const {
-  std::map<std::string_view, const messages::HealthCounts*> sorted;
-  for (const auto& service : counted_->services) {
-    for (const auto& [name, counts] : service->health)
-      sorted[name] = &counts;
-  }
-  for (const auto& [name, counts] : sorted) {
-    auto& row = *out.add_services();
-    row = *counts;
-    row.set_name(std::string(name));
-  }
-}
-
 void service_overviews::subtract_sidecars(
     const read_transaction& txn, const std::function<bool(std::string_view service)>& is_visible,
     messages::NodeSummaries& out) const {
@@ -492,6 +470,16 @@ std::uint64_t read_chosen_services(const read_transaction& txn,
                                    const instance_choice& wanted, messages::ServicesOverview& out) {
   add_rows(&txn, service_counter(txn, wanted).count_all({}), query, out);
   return overview_index(txn);
+}
+
+void read_named_services(const read_transaction& txn, const std::set<std::string>& folded_names,
+                         messages::ServicesOverview& out) {
+  const instance_choice all;
+  service_counter counter(txn, all);
+  counted_services services;
+  for (const auto& name : folded_names)
+    services.push_back(std::make_shared<const counted_service>(counter.count(name, 1)));
+  add_rows(nullptr, services, {}, out);
 }
 
 void summarize_instances(messages::ServiceHealth all, const messages::ServicesOverviewQuery& query,

@@ -6,6 +6,8 @@
 #include <cstdint>
 #include <functional>
 #include <memory>
+#include <set>
+#include <string>
 #include <string_view>
 
 #include "messages/catalog/overview.pb.h"
@@ -32,9 +34,6 @@ class service_overviews {
   std::uint64_t read(const read_transaction& txn, const messages::ServicesOverviewQuery& query,
                      messages::ServicesOverview& out, const instance_filter& is_visible = {}) const;
 
-  // How many instances of each are how, by the worst state of their checks and their node's.
-  void read_health(messages::CatalogOverview& out) const;
-
   // Takes sidecars out of the nodes' instance counts.
   void subtract_sidecars(const read_transaction& txn,
                          const std::function<bool(std::string_view service)>& is_visible,
@@ -47,6 +46,10 @@ class service_overviews {
 };
 
 using instance_choice = std::function<bool(const messages::CheckServiceNode&)>;
+
+// As if there were no others: a row counts only the proxies whose own names are among these.
+void read_named_services(const read_transaction& txn, const std::set<std::string>& folded_names,
+                         messages::ServicesOverview& out);
 
 // Of some instances alone, and always whole.
 std::uint64_t read_chosen_services(const read_transaction& txn,

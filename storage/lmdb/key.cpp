@@ -14,12 +14,11 @@ constexpr char escaped_zero = '\xff';
 constexpr char end_of_part = '\x01';
 
 void append_closed(std::string& key, std::string_view part) {
-  for (const char byte : part) {
-    key.push_back(byte);
-    if (byte == escape)
-      key.push_back(escaped_zero);
+  for (auto zero = part.find(escape); zero != std::string_view::npos; zero = part.find(escape)) {
+    key.append(part.substr(0, zero + 1)).push_back(escaped_zero);
+    part.remove_prefix(zero + 1);
   }
-  key.push_back(escape);
+  key.append(part).push_back(escape);
   key.push_back(end_of_part);
 }
 

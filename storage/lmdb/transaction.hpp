@@ -235,6 +235,8 @@ class read_transaction : public transaction {
     rows_left_ -= std::min(rows_left_, rows);
     return rows_left_ > 0;
   }
+  // For a row that was counted, but passed over without decoding it.
+  void refund_row() const { rows_left_ += rows_left_ > 0 && ++small_rows_ % 8 != 0 ? 1 : 0; }
   // The same as soon as this is true.
   void stop_when(const std::atomic<bool>& given_up) { given_up_ = &given_up; }
 

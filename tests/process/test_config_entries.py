@@ -19,6 +19,17 @@ def run(agent, *words, **more):
     return done.returncode, done.stdout + done.stderr
 
 
+def test_an_unchanged_entry_takes_no_log_entry(agents):
+    agent = agents()
+
+    def log_index_after_writes(count):
+        assert {agent.put("/v1/config", RESOLVER).text for _ in range(count)} == {"true"}
+        return int(agent.get("/v1/agent/self").json()["Stats"]["raft"]["last_log_index"])
+
+    before = log_index_after_writes(1)
+    assert log_index_after_writes(100) < before + 50  # the leader has writes of its own
+
+
 def test_an_entry_is_written_read_and_deleted(agents):
     agent = agents()
     assert agent.put("/v1/config", RESOLVER).text == "true"

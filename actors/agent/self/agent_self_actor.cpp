@@ -79,6 +79,22 @@ void add_check_counters(const m::LocalChecks& checks, m::AgentSelf& self) {
   agent["check_monitors"] = std::to_string(monitors);
 }
 
+void add_service_count(const m::LocalServices& services, m::AgentSelf& self) {
+  auto& agent = *(*self.mutable_stats())["agent"].mutable_values();
+  agent["services"] = std::to_string(services.services_size());
+}
+
+void add_own_coordinate(const m::CoordinateEntry& own, m::AgentSelf& self) {
+  if (own.has_coord())
+    *self.mutable_coord() = own.coord();
+}
+
+auto pool_stats_as(const char* section) {
+  return [section](const m::PoolStats& stats, m::AgentSelf& self) {
+    *(*self.mutable_stats())[section].mutable_values() = stats.values();
+  };
+}
+
 // An actor of its own: what the pool tells is no question about this node.
 caf::behavior count_members(caf::event_based_actor* self, const gossip_member_actor& pool,
                             const std::shared_ptr<member_gauges>& gauges) {
@@ -114,76 +130,45 @@ class agent_self_state {
                                  needs_.facts.member().name(), access::read);
         !allowed)
       return to_caf(allowed.error());
-    auto promise = self_->make_response_promise<m::AgentSelf>();
     const auto reloaded = needs_.reloaded->load();
-    add_services(reloaded ? *reloaded : needs_.facts, promise);
-    return promise;
+    const auto all = std::make_shared<self_report>(self_report{
+        reloaded ? *reloaded : needs_.facts, self_->make_response_promise<m::AgentSelf>()});
+    gather<m::LocalServices>(all, needs_.registry, as_this_node<m::LocalServicesQuery>(),
+                             add_service_count);
+    gather<m::LocalChecks>(all, needs_.registry, as_this_node<m::LocalChecksQuery>(),
+                           add_check_counters);
+    gather<m::RaftStatus>(all, needs_.raft_peer, as_this_node<m::RaftStatusQuery>(),
+                          add_raft_counters);
+    gather<m::CoordinateEntry>(all, needs_.lan, m::OwnCoordinateQuery{}, add_own_coordinate);
+    gather<m::PoolStats>(all, needs_.lan, m::PoolStatsQuery{}, pool_stats_as("serf_lan"));
+    gather<m::PoolStats>(all, needs_.wan, m::PoolStatsQuery{}, pool_stats_as("serf_wan"));
+    return all->promise;
   }
 
-  using promise_type = caf::typed_response_promise<m::AgentSelf>;
+  struct self_report {
+    m::AgentSelf answer;
+    caf::typed_response_promise<m::AgentSelf> promise;
+    int missing = 0;
+    bool has_failed = false;
+  };
 
-  void add_services(m::AgentSelf answer, promise_type promise) {
-    self_->request(needs_.registry, counters_timeout, as_this_node<m::LocalServicesQuery>())
-        .then(
-            [this, answer, promise](const m::LocalServices& services) mutable {
-              auto& agent = *(*answer.mutable_stats())["agent"].mutable_values();
-              agent["services"] = std::to_string(services.services_size());
-              add_checks(std::move(answer), promise);
-            },
-            [promise](caf::error& why) mutable { promise.deliver(std::move(why)); });
-  }
-
-  void add_checks(m::AgentSelf answer, promise_type promise) {
-    self_->request(needs_.registry, counters_timeout, as_this_node<m::LocalChecksQuery>())
-        .then(
-            [this, answer, promise](const m::LocalChecks& checks) mutable {
-              add_check_counters(checks, answer);
-              add_raft(std::move(answer), promise);
-            },
-            [promise](caf::error& why) mutable { promise.deliver(std::move(why)); });
-  }
-
-  void add_raft(m::AgentSelf answer, promise_type promise) {
-    if (!needs_.raft_peer) {
-      add_coordinate(std::move(answer), promise);
+  template <class Part, class Source, class Request, class Add>
+  void gather(const std::shared_ptr<self_report>& all, const Source& source, Request request,
+              Add add) {
+    if (!source)
       return;
-    }
-    self_->request(needs_.raft_peer, counters_timeout, as_this_node<m::RaftStatusQuery>())
+    ++all->missing;
+    self_->request(source, counters_timeout, std::move(request))
         .then(
-            [this, answer, promise](const m::RaftStatus& raft) mutable {
-              add_raft_counters(raft, answer);
-              add_coordinate(std::move(answer), promise);
+            [all, add](const Part& part) {
+              add(part, all->answer);
+              if (--all->missing == 0)
+                all->promise.deliver(std::move(all->answer));
             },
-            [promise](caf::error& why) mutable { promise.deliver(std::move(why)); });
-  }
-
-  void add_coordinate(m::AgentSelf answer, promise_type promise) {
-    if (!needs_.lan) {
-      promise.deliver(std::move(answer));
-      return;
-    }
-    self_->request(needs_.lan, counters_timeout, m::OwnCoordinateQuery{})
-        .then(
-            [this, answer, promise](const m::CoordinateEntry& own) mutable {
-              if (own.has_coord())
-                *answer.mutable_coord() = own.coord();
-              add_pool("serf_lan", needs_.lan, std::move(answer), promise);
-            },
-            [promise](caf::error& why) mutable { promise.deliver(std::move(why)); });
-  }
-
-  void add_pool(const std::string& section, const gossip_member_actor& pool, m::AgentSelf answer,
-                promise_type promise) {
-    self_->request(pool, counters_timeout, m::PoolStatsQuery{})
-        .then(
-            [this, section, answer, promise](const m::PoolStats& stats) mutable {
-              *(*answer.mutable_stats())[section].mutable_values() = stats.values();
-              if (section == "serf_lan" && needs_.wan)
-                add_pool("serf_wan", needs_.wan, std::move(answer), promise);
-              else
-                promise.deliver(std::move(answer));
-            },
-            [promise](caf::error& why) mutable { promise.deliver(std::move(why)); });
+            [all](caf::error& why) {
+              if (!std::exchange(all->has_failed, true))
+                all->promise.deliver(std::move(why));
+            });
   }
 
   caf::result<m::Members> on_members(const m::MembersQuery& query) {

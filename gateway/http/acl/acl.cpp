@@ -2,6 +2,8 @@
 #include "gateway/http/acl/acl.hpp"
 
 #include <algorithm>
+#include <array>
+#include <atomic>
 #include <utility>
 
 #include "gateway/http/acl/acl_rows.hpp"
@@ -42,9 +44,15 @@ m::AclRole* known_role(m::AclWrite& write) {
 }
 
 void write_rule_warnings(m::json_writer& out, const m::AclPolicy& policy) {
+  // Hashes of texts without a warning, so that a list does not parse every policy again.
+  static std::array<std::atomic<std::size_t>, 32'768> flawless;
+  const auto hash = std::hash<std::string>()(policy.rules());
+  auto& known = flawless[hash % flawless.size()];
+  if (known == hash)
+    return;
   const auto stored = m::acl::parse_stored_rules(policy.rules());
   if (stored.warnings.empty())
-    return;
+    return known.store(hash);
   out.key("Warnings").begin_array();
   for (const auto& warning : stored.warnings)
     out.text(warning);

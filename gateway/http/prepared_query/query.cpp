@@ -213,8 +213,11 @@ api_response query_execute::render(m::PreparedQueryResult& answer, const api_req
   m::json_writer out(response.body, http.pretty);
   out.begin_object().key("Service").text(answer.service());
   out.key("Nodes").begin_array();
-  for (const auto& row : answer.instances())
+  std::size_t done = 0;
+  for (const auto& row : answer.instances()) {
     out.message(row);
+    reserve_for_rows(response.body, ++done, static_cast<std::size_t>(answer.instances_size()));
+  }
   out.end_array().key("DNS").message(answer.dns());
   out.key("Datacenter").text(answer.datacenter()).key("PeerName").text(answer.peer());
   out.key("Failovers").number(std::int64_t{answer.failovers()});

@@ -206,7 +206,7 @@ TEST_F(overview, sums_up_nodes_and_the_catalog) {
   EXPECT_EQ(nodes.nodes(0).checks_critical(), 1);
   EXPECT_EQ(nodes.nodes(1).status(), "passing");
   m::CatalogOverview all;
-  read_catalog_overview(store.read(), *service_overviews::as_of(store.read(), nullptr), all);
+  read_catalog_overview(store.read(), all);
   EXPECT_EQ(all.nodes(0).total(), 2);
   EXPECT_EQ(all.nodes(0).warning(), 1);
   ASSERT_EQ(all.services_size(), 2);
