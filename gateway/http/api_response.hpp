@@ -42,7 +42,7 @@ class api_response {
   std::string body;
   std::shared_ptr<const std::string> shared_body;  // in place of `body`, for many
   std::shared_ptr<const segmented_body> segments;  // in place of both, for a long list
-  std::shared_ptr<stream_memo> memo;               // what streams have derived from shared_body
+  std::shared_ptr<stream_memo> memo;               // what streams have derived from the body
   bool close = false;                              // the connection, after this
   bool of_the_api = false;                         // carries the headers of every /v1 answer
   bool is_packed = false;                          // pack() has seen it

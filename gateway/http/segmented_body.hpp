@@ -15,6 +15,7 @@ class segmented_body {
   void push_back(std::shared_ptr<const std::string> segment);
 
   std::size_t size() const { return ends_.empty() ? 0 : ends_.back(); }
+  std::span<const std::shared_ptr<const std::string>> all() const { return segments_; }
   // Fills `into` with the body from `offset` on, as far as it goes. Returns how many it has set.
   std::size_t views_from(std::size_t offset, std::span<std::string_view> into) const;
   // Like std::string::append.

@@ -61,10 +61,8 @@ shared_response::shared_response(api_response rendered, const api_request& reque
       array_(std::move(array)) {
   common_.of_the_api = true;
   pack(common_, request);
-  if (request.own_asker == stream_asker && common_.status == 200) {
-    common_.unshare_body();  // streams parse it
+  if (request.own_asker == stream_asker && common_.status == 200)
     common_.memo = std::make_shared<stream_memo>();
-  }
   if (!common_.segments)
     common_.shared_body = std::make_shared<const std::string>(std::exchange(common_.body, {}));
 }

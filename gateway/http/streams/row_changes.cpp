@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <atomic>
 #include <functional>
+#include <iterator>
+#include <unordered_set>
 #include <utility>
 
 #include "messages/json/json_scanner.hpp"
@@ -25,6 +27,13 @@ class json_parts {
       : is_object_(whole.starts_with('{')),
         rest_(is_object_ || whole.starts_with('[') ? whole.substr(1, whole.size() - 2)
                                                    : std::string_view()) {}
+
+  // A segment begins with a bracket or a comma, and only the last one ends with a bracket.
+  json_parts(body_segments body, std::size_t at) : json_parts(*body[at]) {
+    if (body.size() > 1)
+      rest_ =
+          std::string_view(*body[at]).substr(1, body[at]->size() - (at + 1 == body.size() ? 2 : 1));
+  }
 
   bool next() {
     if (rest_.empty())
@@ -101,15 +110,39 @@ std::atomic<std::uint64_t> last_table_serial{0};
 
 }  // namespace
 
-row_table::row_table(std::string_view body, row_names names) : serial_(++last_table_serial) {
-  for (json_parts parts(body); parts.next();) {
-    auto row = known_row_of(parts.part(), names);
-    auto key = key_of(row, names);
-    const auto span = span_of(parts.part());
-    rows_.emplace_hint(
-        rows_.end(), std::move(key),
-        entry{std::move(row), static_cast<std::size_t>(span.data() - body.data()), span.size()});
+row_table::row_table(body_segments body, row_names names, const row_table* earlier)
+    : serial_(++last_table_serial) {
+  for (std::size_t at = 0; at < body.size(); ++at) {
+    places_.emplace(body[at], at);
+    if (segments_.emplace_back(earlier != nullptr ? earlier->find_segment(body[at]) : nullptr))
+      continue;
+    segment parsed{body[at], {}};
+    for (json_parts parts(body, at); parts.next();) {
+      auto row = known_row_of(parts.part(), names);
+      auto key = key_of(row, names);
+      const auto span = span_of(parts.part());
+      parsed.rows.push_back({std::move(key), std::move(row),
+                             static_cast<std::size_t>(span.data() - body[at]->data()),
+                             span.size()});
+    }
+    segments_.back() = std::make_shared<const segment>(std::move(parsed));
   }
+}
+
+std::shared_ptr<const row_table::segment> row_table::find_segment(
+    const std::weak_ptr<const std::string>& text) const {
+  const auto found = places_.find(text);
+  return found == places_.end() ? nullptr : segments_[found->second];
+}
+
+const std::unordered_map<std::string_view, const known_row*>& row_table::by_key() const {
+  std::call_once(has_keys_, [this] {
+    for (const auto& part : segments_) {
+      for (const auto& each : part->rows)
+        by_key_.emplace(each.key, &each.row);
+    }
+  });
+  return by_key_;
 }
 
 const known_row* row_changes::find(std::string_view key) const {
@@ -117,8 +150,15 @@ const known_row* row_changes::find(std::string_view key) const {
     return changed->second ? &*changed->second : nullptr;
   if (!table_)
     return nullptr;
-  const auto found = table_->rows().find(key);
-  return found == table_->rows().end() ? nullptr : &found->second.row;
+  const auto found = table_->by_key().find(key);
+  return found == table_->by_key().end() ? nullptr : found->second;
+}
+
+std::size_t row_changes::unchanged_bytes(body_segments body) const {
+  std::size_t bytes = 0;
+  for (const auto& text : body)
+    bytes += serial() != 0 && table_->find_segment(text) ? text->size() : 0;
+  return bytes;
 }
 
 void row_changes::reset_to(std::shared_ptr<const row_table> now) {
@@ -139,38 +179,49 @@ void row_changes::take_one(std::string_view alone, bool is_gone, std::vector<cha
     news.push_back({.is_removal = false, .data = text_of(span_of(parts.part()), alone)});
   if (!is_gone)
     since_[std::move(key)] = std::move(row);
-  else if (table_ && table_->rows().contains(key))
+  else if (table_ && table_->by_key().contains(key))
     since_[std::move(key)] = std::nullopt;
   else
     since_.erase(key);
 }
 
 std::vector<row_changes::change> row_changes::changes_to(const row_table& now,
-                                                         std::string_view body) const {
-  std::vector<change> changes;
-  const auto remove_unless_kept = [&](const std::string& key, const known_row& row) {
-    const auto still = now.rows().find(key);
-    if (still == now.rows().end() || still->second.row.name != row.name)
-      changes.push_back({.is_removal = true, .data = row.name});
+                                                         body_segments body) const {
+  // A segment that both tables have holds no change, unless single changes came between.
+  const auto differs = [this](const row_table::segment& part, const row_table* other) {
+    return !since_.empty() || other == nullptr || !other->find_segment(part.text);
   };
-  if (table_) {
-    for (const auto& [key, each] : table_->rows()) {
-      if (!since_.contains(key))
-        remove_unless_kept(key, each.row);
+  std::map<std::string_view, const known_row*> removed;  // null: not removed, or already
+  for (const auto& [key, row] : since_)
+    removed.emplace(key, row ? &*row : nullptr);
+  for (std::size_t at = 0; table_ && at < table_->segments().size(); ++at) {
+    if (const auto& part = *table_->segments()[at]; differs(part, &now)) {
+      for (const auto& each : part.rows)
+        removed.emplace_hint(removed.end(), each.key, &each.row);
     }
   }
-  for (const auto& [key, row] : since_) {
-    if (row)
-      remove_unless_kept(key, *row);
+  std::vector<change> written;
+  std::unordered_set<std::string_view> seen;
+  for (std::size_t at = 0; at < body.size(); ++at) {
+    if (!differs(*now.segments()[at], table_.get()))
+      continue;
+    const std::string_view text = *body[at];
+    for (const auto& each : now.segments()[at]->rows) {
+      if (!seen.insert(each.key).second)
+        continue;
+      auto& before = removed[each.key];
+      if (before == nullptr || *before != each.row)
+        written.push_back({.data = text_of(text.substr(each.offset, each.bytes), text)});
+      if (before != nullptr && before->name == each.row.name)
+        before = nullptr;
+    }
   }
-  std::vector<std::pair<std::size_t, std::size_t>> written;
-  for (const auto& [key, each] : now.rows()) {
-    if (const auto* before = find(key); before == nullptr || *before != each.row)
-      written.emplace_back(each.offset, each.bytes);
+  std::vector<change> changes;
+  for (const auto& [key, row] : removed) {
+    if (row != nullptr)
+      changes.push_back({.is_removal = true, .data = row->name});
   }
-  std::ranges::sort(written);
-  for (const auto& [offset, bytes] : written)
-    changes.push_back({.is_removal = false, .data = text_of(body.substr(offset, bytes), body)});
+  std::ranges::move(written, std::back_inserter(changes));
   return changes;
 }
 

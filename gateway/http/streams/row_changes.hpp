@@ -6,9 +6,12 @@
 #include <functional>
 #include <map>
 #include <memory>
+#include <mutex>
 #include <optional>
+#include <span>
 #include <string>
 #include <string_view>
+#include <unordered_map>
 #include <vector>
 
 #include "gateway/http/streams/row_names.hpp"
@@ -21,25 +24,39 @@ struct known_row {
   bool operator==(const known_row&) const = default;
 };
 
+// A list or an object as the API writes it, compact: whole, or in the segments of a row_array.
+using body_segments = std::span<const std::shared_ptr<const std::string>>;
+
 // The rows of one response. It never changes, so all streams that got that response share it.
 class row_table {
  public:
   struct entry {
+    std::string key;
     known_row row;
-    std::size_t offset = 0;  // in the response
+    std::size_t offset = 0;  // in its segment
     std::size_t bytes = 0;
   };
-  using by_key = std::map<std::string, entry, std::less<>>;
+  struct segment {
+    std::weak_ptr<const std::string> text;  // only its identity
+    std::vector<entry> rows;
+  };
 
-  // `body`: a list or an object as the API writes it, compact.
-  row_table(std::string_view body, row_names names);
+  // Parses only the segments that `earlier` lacks. That may be null.
+  row_table(body_segments body, row_names names, const row_table* earlier);
 
-  const by_key& rows() const { return rows_; }
+  const std::vector<std::shared_ptr<const segment>>& segments() const { return segments_; }
+  // Null: it has no segment of this very text.
+  std::shared_ptr<const segment> find_segment(const std::weak_ptr<const std::string>& text) const;
+  // Made at the first call, which visits all rows.
+  const std::unordered_map<std::string_view, const known_row*>& by_key() const;
   // No other table of this process has it; never 0.
   std::uint64_t serial() const { return serial_; }
 
  private:
-  by_key rows_;
+  std::vector<std::shared_ptr<const segment>> segments_;
+  std::map<std::weak_ptr<const std::string>, std::size_t, std::owner_less<>> places_;
+  mutable std::once_flag has_keys_;
+  mutable std::unordered_map<std::string_view, const known_row*> by_key_;
   std::uint64_t serial_;
 };
 
@@ -54,12 +71,16 @@ class row_changes {
   explicit row_changes(row_names names) : names_(names) {}
 
   // From what the client has to `now`, the table of `body`. Removals come first.
-  std::vector<change> changes_to(const row_table& now, std::string_view body) const;
+  std::vector<change> changes_to(const row_table& now, body_segments body) const;
+  // Of the segments that need neither parsing nor comparing.
+  std::size_t unchanged_bytes(body_segments body) const;
   void reset_to(std::shared_ptr<const row_table> now);
   // `alone`: a response with one row, which is so now, or gone. Adds what is news of it.
   void take_one(std::string_view alone, bool is_gone, std::vector<change>& news);
 
-  row_names names() const { return names_; }
+  std::shared_ptr<const row_table> table_of(body_segments body) const {
+    return std::make_shared<const row_table>(body, names_, table_.get());
+  }
   // Of the table, if the client has exactly that; else 0.
   std::uint64_t serial() const { return table_ && since_.empty() ? table_->serial() : 0; }
 

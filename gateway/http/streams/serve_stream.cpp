@@ -192,7 +192,7 @@ class answer_stream final : public body_stream, public std::enable_shared_from_t
     const bool reads_body = events_->reads_body(*answer, indexes);
     if (reads_body)
       stream_bodies_read().add();
-    if (reads_body && answer->shared_body->size() > m::limits::io_thread_bytes_max)
+    if (reads_body && events_->bytes_to_read(*answer) > m::limits::io_thread_bytes_max)
       return read_on_worker(answer, indexes, then);
     take_events(try_events(*events_, *answer, indexes));
     then();

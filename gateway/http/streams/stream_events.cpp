@@ -8,6 +8,7 @@
 
 #include "gateway/http/catalog/lookup_options.hpp"
 #include "gateway/http/kv/kv.hpp"
+#include "gateway/http/segmented_body.hpp"
 #include "gateway/http/streams/list_changes.hpp"
 #include "gateway/http/streams/row_changes.hpp"
 #include "messages/go_compat/go_duration.hpp"
@@ -31,15 +32,30 @@ event_text progress(answer_indexes indexes) {
                                                  : "id: " + std::to_string(indexes.now) + "\n\n");
 }
 
+event_text whole_body(const api_response& answer) {
+  if (answer.shared_body)
+    return answer.shared_body;
+  std::string joined;
+  answer.append_body_to(joined);
+  return as_events(std::move(joined));
+}
+
+body_segments rows_in(const api_response& answer) {
+  if (answer.status == 404)
+    return {};
+  return answer.segments ? answer.segments->all() : body_segments(&answer.shared_body, 1);
+}
+
 // One event with the whole body, made once for all streams.
 event_text whole_event(const api_response& answer, memo_kind what, std::uint64_t index,
-                       std::string_view data) {
+                       const char* if_absent) {
   const stream_memo::key key{.what = what, .index = index};
   if (auto known = answer.memo->find(key))
     return known;
+  const auto data = answer.status == 404 ? as_events(if_absent) : whole_body(answer);
   std::string event;
-  add_event(event, what == memo_kind::snapshot ? "snapshot" : "", index, data);
-  return answer.memo->keep(key, std::move(event), data.size());
+  add_event(event, what == memo_kind::snapshot ? "snapshot" : "", index, *data);
+  return answer.memo->keep(key, std::move(event), data->size());
 }
 
 bool is_timeline(const api_request& asked) {
@@ -71,13 +87,12 @@ class state_events final : public event_maker {
       return progress(indexes);
     auto& hash = answer.memo->hash;
     if (!hash)  // a missing key is another state than an empty ?raw value
-      hash = std::hash<std::string>()(*answer.shared_body) + answer.status;
+      hash = std::hash<std::string>()(*whole_body(answer)) + answer.status;
     const bool differs = is_news(*hash, indexes);
     told_ = hash;
     if (!differs)
       return progress(indexes);
-    return whole_event(answer, memo_kind::state, indexes.now,
-                       answer.status == 404 ? "null" : std::string_view(*answer.shared_body));
+    return whole_event(answer, memo_kind::state, indexes.now, "null");
   }
   bool reads_body(const api_response& answer, answer_indexes indexes) const override {
     const auto& memo = *answer.memo;
@@ -131,6 +146,11 @@ class row_events final : public change_events {
            !memo.find({.what = memo_kind::snapshot, .index = indexes.now});
   }
 
+  std::size_t bytes_to_read(const api_response& answer) const override {
+    const bool is_followed = parse_position(position_in(answer)).reached() != 0;
+    return answer.body_size() - (is_followed ? 0 : rows_.unchanged_bytes(rows_in(answer)));
+  }
+
  private:
   using changes = std::vector<row_changes::change>;
 
@@ -152,34 +172,36 @@ class row_events final : public change_events {
   }
 
   event_text of_whole(const api_response& answer, answer_indexes indexes) {
-    const auto all = answer.status == 404 ? "[]" : std::string_view(*answer.shared_body);
     auto& memo = *answer.memo;
     if (!memo.rows)
-      memo.rows = std::make_shared<const row_table>(all, rows_.names());
+      memo.rows = rows_.table_of(rows_in(answer));
+    if (parse_position(position_in(answer)).reached() != 0)
+      memo.rows->by_key();  // single changes follow, and those get no worker
     auto events = as_events({});
     if (std::exchange(has_begun_, true) || (only_adds_ && indexes.before != 0)) {
       if (!is_unchanged(memo))
-        events = of_difference(memo, all, indexes);
+        events = of_difference(answer, indexes);
     } else if (indexes.now != indexes.before) {
       // Whoever comes back and has seen this state needs it for comparison alone.
-      events = whole_event(answer, memo_kind::snapshot, indexes.now, all);
+      events = whole_event(answer, memo_kind::snapshot, indexes.now, "[]");
     }
     rows_.reset_to(only_adds_ ? nullptr : memo.rows);
     return events;
   }
 
-  event_text of_difference(stream_memo& memo, std::string_view all, answer_indexes indexes) const {
+  event_text of_difference(const api_response& answer, answer_indexes indexes) const {
+    auto& memo = *answer.memo;
     const auto key = changes_key(indexes);
     if (auto known = memo.find(key))
       return known;
-    const auto found = rows_.changes_to(*memo.rows, all);
+    const auto found = rows_.changes_to(*memo.rows, rows_in(answer));
     std::string events;
     if (key.what == memo_kind::changes_after_gap && !found.empty())
       events = compacted_word;
     add_together(events, found, indexes);
     // Without a serial, what the client has is its own, and so is the difference.
     return key.rows_before == 0 ? as_events(std::move(events))
-                                : memo.keep(key, std::move(events), all.size());
+                                : memo.keep(key, std::move(events), answer.body_size());
   }
 
   std::string of_changes(const api_response& answer) {
@@ -277,7 +299,7 @@ std::unique_ptr<event_maker> make_events(const api_request& asked, row_names nam
 }
 
 void share_body(api_response& answer) {
-  if (!answer.shared_body)
+  if (!answer.shared_body && !answer.segments)
     answer.shared_body = as_events(std::exchange(answer.body, {}));
   if (!answer.memo)
     answer.memo = std::make_shared<stream_memo>();

@@ -42,6 +42,8 @@ class event_maker {
   virtual bool reads_body(const api_response& /*answer*/, answer_indexes /*indexes*/) const {
     return false;
   }
+  // How much of it, if it does.
+  virtual std::size_t bytes_to_read(const api_response& answer) const { return answer.body_size(); }
   // A refusal ends the stream with this; empty: it is asked again after a while.
   virtual std::string last_event(const api_response& /*refusal*/) const { return {}; }
 };
@@ -50,7 +52,7 @@ class event_maker {
 // rows.
 std::unique_ptr<event_maker> make_events(const api_request& asked, row_names names);
 
-// Makes sure that the body is in shared_body, and has a memo.
+// Makes sure that the body is in shared_body or segments, and has a memo.
 void share_body(api_response& answer);
 
 // The parameters of the queries that a stream makes. `index`: what the client has seen; 0: nothing.

@@ -77,7 +77,7 @@ struct changing_list {
     EXPECT_EQ(got.content_type, wanted.content_type);
     EXPECT_EQ(got.header_lines(), wanted.header_lines());
     EXPECT_TRUE(plain_body(got) == plain_body(wanted));
-    EXPECT_TRUE(!wanted.memo || (got.memo && got.shared_body));
+    EXPECT_TRUE(!wanted.memo || (got.memo && (got.shared_body || got.segments)));
     EXPECT_GE(last->bytes(), got.body_size());
   }
 };

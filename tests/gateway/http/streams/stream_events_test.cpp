@@ -1,12 +1,17 @@
 // What ?stream=changes makes of answers.
 #include "gateway/http/streams/stream_events.hpp"
 
+#include <random>
+
 #include <gtest/gtest.h>
 
 #include "gateway/http/front_door.hpp"
 #include "gateway/http/kv/kv.hpp"
+#include "gateway/http/row_array.hpp"
+#include "gateway/http/segmented_body.hpp"
 #include "gateway/http/streams/list_changes.hpp"
 #include "gateway/http/streams/row_changes.hpp"
+#include "messages/catalog/catalog.pb.h"
 
 namespace troupe::gateway::stream_events_cases {
 namespace {
@@ -18,11 +23,55 @@ std::string shown(const std::vector<row_changes::change>& changes) {
   return text;
 }
 
-std::vector<row_changes::change> take_in(row_changes& rows, std::string_view body) {
-  const auto table = std::make_shared<const row_table>(body, rows.names());
+std::vector<row_changes::change> take_in(row_changes& rows, body_segments body) {
+  const auto table = rows.table_of(body);
   auto changes = rows.changes_to(*table, body);
   rows.reset_to(table);
   return changes;
+}
+
+std::vector<row_changes::change> take_in(row_changes& rows, std::string_view body) {
+  return take_in(rows, std::array{std::make_shared<const std::string>(body)});
+}
+
+TEST(row_changes, of_segments_equal_those_of_the_whole_body) {
+  std::minstd_rand random(7);
+  const auto node = [&](const std::string& name) {
+    auto row = std::make_unique<messages::Node>();
+    row->set_node(name);
+    row->set_address(std::string(random() % 6000, ']'));
+    return std::make_shared<const actors::shared_row>(std::move(row));
+  };
+  std::vector<actors::row_ptr> list;
+  while (list.size() < 100)
+    list.push_back(node("n" + std::to_string(list.size())));
+  row_changes by_segment(node_row);
+  row_changes whole(node_row);
+  row_array array;
+  std::size_t reused = 0;
+  for (int step = 0; step < 200; ++step) {
+    const auto at = list.begin() + static_cast<int>(random() % list.size());
+    const auto other =
+        node(step % 2 == 0 ? (*at)->as<messages::Node>().node() : "m" + std::to_string(step));
+    std::vector<row_changes::change> news;
+    if (const auto edit = random() % 4; edit == 0) {
+      std::iter_swap(at, list.end() - 1);
+    } else if (edit == 1) {  // a single change, which the next list takes back
+      for (auto* each : {&by_segment, &whole})
+        each->take_one("[" + other->json() + "]", step % 3 == 0, news);
+    } else {
+      *at = other;
+    }
+    api_response response;
+    array = row_array::render(list, {}, array, response);
+    const auto table = by_segment.table_of(response.segments->all());
+    reused += std::ranges::count_if(table->segments(),
+                                    [](const auto& each) { return each.use_count() > 1; });
+    const auto found = shown(take_in(by_segment, response.segments->all()));
+    response.unshare_body();
+    ASSERT_TRUE(found == shown(take_in(whole, response.body))) << step;
+  }
+  EXPECT_GT(reused, 1000U);
 }
 
 struct rows_case {
