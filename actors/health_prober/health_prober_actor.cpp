@@ -5,6 +5,7 @@
 #include <utility>
 
 #include <caf/actor_system.hpp>
+#include <caf/send.hpp>
 
 #include "actors/health_prober/probes/exposed_probe.hpp"
 #include "actors/runtime/authorize.hpp"
@@ -255,7 +256,9 @@ void health_prober::arm() {
   if (due >= armed_for_)
     return;
   armed_for_ = due;
-  delayed_send(this, delay_until(due, now()), messages::ProbeTick{});
+  home().post_after(delay_until(due, now()), [self = caf::actor_cast<health_prober_actor>(this)] {
+    caf::anon_send(self, messages::ProbeTick{});
+  });
 }
 
 check_core::time_point health_prober::now() const {

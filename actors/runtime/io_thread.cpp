@@ -15,6 +15,7 @@
 
 #include "actors/runtime/actor_queue.hpp"
 #include "actors/runtime/bell.hpp"
+#include "actors/runtime/outside.hpp"
 #include "actors/runtime/side_threads.hpp"
 #include "actors/runtime/thread_heap.hpp"
 #include "actors/runtime/virtual_clock.hpp"
@@ -36,7 +37,10 @@ void run_disk_work(std::function<void()> work, std::function<void()> done) {
 }
 
 struct io_thread::parts {
-  explicit parts(caf::actor_system& system) : actors(system) { listen(); }
+  parts(caf::actor_system& system, std::size_t workers)
+      : actors(system), beside(side_threads::purpose::computation, post, workers) {
+    listen();
+  }
 
   void listen() {
     rung.async_read_some(boost::asio::buffer(&rings, sizeof(rings)),
@@ -47,11 +51,17 @@ struct io_thread::parts {
                            listen();
                          });
   }
-  // Sockets and timers get their turn in between.
+  // Sockets and timers get their turn in between, but not between the few actors of a small
+  // request.
   void resume_actors() {
     if (watch)
       watch->note_progress();
-    if (actors.resume_all())
+    constexpr int turns_max = 4;
+    const auto until = steady_now() + std::chrono::microseconds{100};
+    bool has_more = actors.resume_all();
+    for (int turn = 1; has_more && turn < turns_max && steady_now() < until; ++turn)
+      has_more = actors.resume_all();
+    if (has_more)
       boost::asio::post(io, [this] { resume_actors(); });
     collect_heap_if_due();
   }
@@ -70,11 +80,12 @@ struct io_thread::parts {
   std::function<void(std::function<void()>)> post = [this](std::function<void()> done) {
     boost::asio::post(io, std::move(done));
   };
-  side_threads beside{side_threads::purpose::computation, post};
+  side_threads beside;
   side_threads disk{side_threads::purpose::disk, post};
 };
 
-io_thread::io_thread(caf::actor_system& system) : parts_(std::make_unique<parts>(system)) {}
+io_thread::io_thread(caf::actor_system& system, std::size_t workers)
+    : parts_(std::make_unique<parts>(system, workers)) {}
 
 io_thread::~io_thread() {
   stop();

@@ -19,7 +19,8 @@ namespace troupe::actors {
 
 class io_thread {
  public:
-  explicit io_thread(caf::actor_system& system);
+  // `workers`: for run_beside(). Each may hold a large response, so more would cost memory.
+  explicit io_thread(caf::actor_system& system, std::size_t workers = 4);
   ~io_thread();  // stops
   io_thread(const io_thread&) = delete;
   io_thread& operator=(const io_thread&) = delete;
@@ -36,7 +37,7 @@ class io_thread {
   // Runs the work on this thread after the delay. There is no way to take it back.
   void post_after(std::chrono::nanoseconds delay, std::function<void()> work);
 
-  // For what would keep this thread's connections waiting: runs `work` on a thread of its own, then
+  // For what would keep this thread's connections waiting: runs `work` on a worker thread, then
   // `done` on this one, where it is called from. What `work` uses has to outlive this object.
   void run_beside(std::function<void()> work, std::function<void()> done);
 

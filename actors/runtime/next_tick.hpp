@@ -13,6 +13,11 @@ constexpr std::chrono::nanoseconds delay_until(TimePoint due, TimePoint now) {
   return std::max(due, now) - now;
 }
 
+// For what runs once a second. All of it falls on the same moment, and so takes one wakeup.
+constexpr std::chrono::nanoseconds until_next_second(std::chrono::steady_clock::time_point now) {
+  return std::chrono::round<std::chrono::seconds>(now) + std::chrono::seconds{1} - now;
+}
+
 template <class Tick>
 class next_tick {
  public:

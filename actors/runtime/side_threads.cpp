@@ -1,5 +1,7 @@
 #include "actors/runtime/side_threads.hpp"
 
+#include <algorithm>
+#include <chrono>
 #include <memory>
 #include <system_error>
 #include <utility>
@@ -8,25 +10,20 @@
 #include <sys/resource.h>
 #include <unistd.h>
 
+#include "actors/runtime/thread_heap.hpp"
+
 namespace troupe::actors {
 
 namespace {
 
-// Each may hold a large answer, so more would cost memory and end no sooner.
-constexpr std::size_t running_max = 4;
+// A new thread costs up to a millisecond, since its heap adopts those of ended threads. An idle one
+// keeps what other threads have freed of its heap.
+constexpr std::chrono::seconds worker_idle_time{2};
 // Together they get less of the processor than their I/O thread, where all want it.
 constexpr int niceness = 10;
 
 thread_local bool has_waiting_work = false;
 thread_local bool next_gives_way = true;
-
-void carry_out(const std::function<void()>& work, bool gives_way) {
-  ::pthread_setname_np(::pthread_self(), "worker");  // it has inherited that of its I/O thread
-  // On Linux that is the thread's own; refused, it only gives way less.
-  if (gives_way)
-    (void)setpriority(PRIO_PROCESS, static_cast<id_t>(gettid()), niceness);
-  work();
-}
 
 }  // namespace
 
@@ -45,40 +42,89 @@ bool side_threads::are_busy() {
 
 void side_threads::start_next() {
   if (purpose_ == purpose::computation)
-    has_waiting_work = waiting_.size() > (running_.size() < running_max ? 1U : 0U);
-  if (waiting_.empty() || running_.size() >= running_max)
+    has_waiting_work = waiting_.size() > (running_ < running_max_ ? 1U : 0U);
+  if (waiting_.empty() || running_ >= running_max_)
     return;
-  const auto next = std::make_shared<piece>(std::move(waiting_.front()));
+  auto next = std::move(waiting_.front());
   waiting_.pop_front();
-  const auto own = running_.emplace(running_.end());
+  if (hand_over(next)) {
+    ++running_;
+    return;
+  }
+  next.work();  // slow, but done
+  next.done();
+  start_next();
+}
+
+// False: the system has no thread to spare. The oldest idle worker is preferred, so that others
+// end.
+bool side_threads::hand_over(piece& next) {
+  std::unique_lock lock(mutex_);
+  workers_.remove_if([](worker& each) {
+    if (each.now == worker::phase::ended)
+      each.thread.join();
+    return each.now == worker::phase::ended;
+  });
+  // A thread cannot raise its priority again.
+  const auto idle = next.gives_way ? std::ranges::find(workers_, worker::phase::idle, &worker::now)
+                                   : workers_.end();
+  auto& chosen = idle != workers_.end() ? *idle : workers_.emplace_back();
+  chosen.job = std::move(next);
+  chosen.now = worker::phase::busy;
+  lock.unlock();
+  chosen.wakeup.notify_one();
   try {
-    *own = std::thread([this, own, next] {
-      carry_out(next->work, next->gives_way);
-      next->work = nullptr;  // what it holds may be large
-      to_owner_([this, own, next] { finish(own, next->done); });
-    });
-  } catch (const std::system_error&) {  // the system has no thread to spare: slow, but done
-    running_.erase(own);
-    next->work();
-    next->done();
-    start_next();
+    if (!chosen.thread.joinable())
+      chosen.thread = std::thread([this, &chosen] { serve(chosen); });
+    return true;
+  } catch (const std::system_error&) {
+    next = std::move(chosen.job);
+    workers_.pop_back();
+    return false;
   }
 }
 
-void side_threads::finish(std::list<std::thread>::iterator own, const std::function<void()>& done) {
-  own->join();
-  running_.erase(own);
-  start_next();
-  done();
+void side_threads::serve(worker& self) {
+  ::pthread_setname_np(::pthread_self(), "worker");  // it has inherited that of its I/O thread
+  const bool stays = self.job.gives_way;
+  // On Linux that is the thread's own; refused, it only gives way less.
+  if (stays)
+    (void)setpriority(PRIO_PROCESS, static_cast<id_t>(gettid()), niceness);
+  for (;;) {
+    std::exchange(self.job.work, nullptr)();  // and frees what it holds, which may be large
+    auto done = std::exchange(self.job.done, nullptr);
+    std::unique_lock lock(mutex_);
+    if (stays)
+      self.now = worker::phase::idle;
+    lock.unlock();
+    to_owner_([this, done = std::move(done)] {
+      --running_;
+      start_next();
+      done();
+    });
+    if (purpose_ == purpose::computation)
+      collect_heap_if_due();
+    lock.lock();
+    if (stays)
+      self.wakeup.wait_for(lock, worker_idle_time,
+                           [&] { return self.now == worker::phase::busy || is_stopping_; });
+    if (!self.job.work) {
+      self.now = worker::phase::ended;
+      return;
+    }
+  }
 }
 
 void side_threads::stop() {
   waiting_.clear();
-  for (auto& each : running_) {
-    if (each.joinable())
-      each.join();
+  std::unique_lock lock(mutex_);
+  is_stopping_ = true;
+  lock.unlock();
+  for (auto& each : workers_) {
+    each.wakeup.notify_one();
+    each.thread.join();
   }
-  running_.clear();
+  workers_.clear();
 }
 
 }  // namespace troupe::actors

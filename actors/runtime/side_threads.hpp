@@ -1,11 +1,13 @@
-// Work that would hold up an io_thread for longer than its connections like to wait: each piece has
-// a thread of its own, which gives way to the others.
+// Workers for what would hold up an io_thread's connections. They have a low priority, start on
+// demand, and end when they have been idle for a while.
 #pragma once
 
+#include <condition_variable>
 #include <cstdint>
 #include <deque>
 #include <functional>
 #include <list>
+#include <mutex>
 #include <thread>
 #include <utility>
 
@@ -17,8 +19,9 @@ class side_threads {
   enum class purpose : std::uint8_t { computation, disk };
 
   // `to_owner` runs what it is given on the owner's thread, soon, or never once that has ended.
-  side_threads(purpose use, std::function<void(std::function<void()>)> to_owner)
-      : purpose_(use), to_owner_(std::move(to_owner)) {}
+  side_threads(purpose use, std::function<void(std::function<void()>)> to_owner,
+               std::size_t running_max = 4)
+      : purpose_(use), to_owner_(std::move(to_owner)), running_max_(running_max) {}
   // Waits for what is under way.
   ~side_threads() { stop(); }
   side_threads(const side_threads&) = delete;
@@ -41,13 +44,26 @@ class side_threads {
     bool gives_way = true;
   };
 
+  struct worker {
+    enum class phase : std::uint8_t { busy, idle, ended };
+    phase now = phase::busy;
+    piece job;
+    std::condition_variable wakeup;
+    std::thread thread;
+  };
+
   void start_next();
-  void finish(std::list<std::thread>::iterator own, const std::function<void()>& done);
+  bool hand_over(piece& next);
+  void serve(worker& self);
 
   purpose purpose_;
   std::function<void(std::function<void()>)> to_owner_;
+  std::size_t running_max_;
+  std::size_t running_ = 0;
   std::deque<piece> waiting_;
-  std::list<std::thread> running_;
+  std::list<worker> workers_;
+  std::mutex mutex_;  // of their phases, and of the next
+  bool is_stopping_ = false;
 };
 
 // As io_thread::run_beside() of the calling thread, but on separate workers, so that a frozen file

@@ -12,11 +12,15 @@ namespace troupe::actors {
 // For a long-lived thread, between two jobs. It also collects the heaps of finished workers.
 inline void collect_heap_if_due() {
   constexpr std::chrono::milliseconds interval{500};
-  thread_local std::chrono::steady_clock::time_point due;
+  // It visits every page, which is not worth it for the timers of an idle thread.
+  constexpr unsigned jobs_min = 20;
+  thread_local auto last = std::chrono::steady_clock::now();
+  thread_local unsigned jobs = 0;
   const auto now = std::chrono::steady_clock::now();
-  if (now < due || mi_collect == nullptr)
+  if (now - last < (++jobs < jobs_min ? 6 * interval : interval) || mi_collect == nullptr)
     return;
-  due = now + interval;
+  last = now;
+  jobs = 0;
   mi_collect(false);
 }
 

@@ -5,6 +5,8 @@
 
 #include "actors/cluster/monitor/cluster_monitor_actor.hpp"
 #include "actors/rpc/transport/peer_link_actor.hpp"
+#include "actors/runtime/next_tick.hpp"
+#include "actors/runtime/outside.hpp"
 #include "actors/runtime/side_threads.hpp"
 #include "deploy/agent/node/copy_check.hpp"
 #include "deploy/agent/node/node_parts.hpp"
@@ -14,7 +16,7 @@
 namespace troupe::agent {
 
 void repeat_disk_work(actors::io_thread& home, const std::function<void()>& work) {
-  home.post_after(std::chrono::seconds{1}, [&home, work] {
+  home.post_after(actors::until_next_second(actors::steady_now()), [&home, work] {
     actors::run_disk_work(work, [&home, work] { repeat_disk_work(home, work); });
   });
 }

@@ -4,6 +4,8 @@
 #include <ctime>
 #include <utility>
 
+#include "actors/runtime/next_tick.hpp"
+#include "actors/runtime/outside.hpp"
 #include "gateway/http/server/http2_connection.hpp"
 #include "messages/limits/http.hpp"
 
@@ -47,7 +49,7 @@ void lane::start() {
 
 void lane::wait_for_tick() {
   timer_runs_ = true;
-  timer_.expires_after(1s);
+  timer_.expires_after(actors::until_next_second(actors::steady_now()));
   timer_.async_wait([this](const boost::system::error_code& cancelled) {
     timer_runs_ = false;
     if (is_shut_)
