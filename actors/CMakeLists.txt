@@ -5,7 +5,7 @@ set(raft_core
 set(gossip_core "/gossip_member/(serf/[a-z_]+|gossip_pool[a-z_]*|pool_directory)\\.cpp$")
 set(dns_io "/(dns_actor[a-z_]*|dns_server|list_findings|recursion|stale_fallback|tcp_connection|tcp_door|udp_door)\\.cpp$")
 file(GLOB_RECURSE protocols CONFIGURE_DEPENDS *.cpp ${CMAKE_SOURCE_DIR}/gateway/dns/*.cpp)
-list(FILTER protocols INCLUDE REGEX "${raft_core}|${gossip_core}|/rpc/consul/wire/|/runtime/history/|/gateway/dns/")
+list(FILTER protocols INCLUDE REGEX "${raft_core}|${gossip_core}|/rpc/consul/wire/|/runtime/(history/|cache_budget)|/gateway/dns/")
 list(FILTER protocols EXCLUDE REGEX "${dns_io}")
 
 # The failure detector and its wire format: all that the gossip simulator needs of this folder.

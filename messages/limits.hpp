@@ -34,8 +34,6 @@ inline constexpr auto pool_operation_timeout = 60s;
 
 // -- answers that many ask for -------------------------------------------------
 
-inline constexpr std::size_t shared_answers_bytes_max = std::size_t{64} << 20;  // of each io_thread
-
 // -- key/value store ---------------------------------------------------------
 
 // LMDB's key limit is 511 bytes; longer keys are stored under a digest (see storage/lmdb/key.hpp).

@@ -70,7 +70,7 @@ void cached_list::add(row one) {
 
 // The rest is for entries without rows.
 bool list_cache::has_room(std::size_t cost) const {
-  return bytes_ + (cost + 1) * cached_list::bytes_per_cost <= bytes_max_ - bytes_max_ / 16;
+  return bytes() + (cost + 1) * cached_list::bytes_per_cost <= account_.bytes_max() / 16 * 15;
 }
 
 list_cache::lookup list_cache::find(const storage::read_transaction& txn,
@@ -121,18 +121,18 @@ bool list_cache::store(const std::string& name, entry added) {
   cached_list_ptr replaced;  // freed outside the lock
   const std::lock_guard lock(mutex_);
   if (!entries_.contains(name)) {
-    if (bytes_ + entry_overhead(name) > bytes_max_)
+    if (bytes() + entry_overhead(name) > account_.bytes_max())
       return false;
-    bytes_ += entry_overhead(name);
+    account_.add(entry_overhead(name));
   }
   auto& known = entries_[name];
   if (known.list && known.moment >= added.moment)
     return true;
-  bytes_ -= known.bytes();
+  account_.remove(known.bytes());
   replaced = std::move(known.list);
   const bool fits = has_room(added.cost);
   known = {fits ? std::move(added.list) : nullptr, added.moment, added.cost};
-  bytes_ += known.bytes();
+  account_.add(known.bytes());
   return fits;
 }
 
@@ -141,17 +141,12 @@ void list_cache::sweep() {
   const std::lock_guard lock(mutex_);
   for (auto next = entries_.begin(); next != entries_.end();) {
     const auto at = next++;
-    if (std::exchange(at->second.is_used, false))
+    if (std::exchange(at->second.is_used, false) && bytes() <= account_.bytes_max())
       continue;
-    bytes_ -= entry_overhead(at->first) + at->second.bytes();
+    account_.remove(entry_overhead(at->first) + at->second.bytes());
     unused.push_back(std::move(at->second.list));
     entries_.erase(at);
   }
-}
-
-std::size_t list_cache::bytes() const {
-  const std::lock_guard lock(mutex_);
-  return bytes_;
 }
 
 void sweep_periodically(io_thread& home, const std::weak_ptr<list_cache>& cache,

@@ -15,6 +15,7 @@
 #include <utility>
 #include <vector>
 
+#include "actors/runtime/cache_budget.hpp"
 #include "actors/runtime/shared_row.hpp"
 #include "messages/limits/list_cache.hpp"
 #include "storage/list_source.hpp"
@@ -51,9 +52,9 @@ using cached_list_ptr = std::shared_ptr<const cached_list>;
 
 class list_cache {
  public:
-  explicit list_cache(std::size_t bytes_max = messages::limits::list_cache_bytes_max,
+  explicit list_cache(cache_budget& budget = process_cache_budget,
                       std::size_t cost_min = messages::limits::cached_list_cost_min)
-      : bytes_max_(bytes_max), cost_min_(cost_min) {}
+      : account_(cache_kind::lists, budget), cost_min_(cost_min) {}
 
   static constexpr std::size_t never_fits = UINT32_MAX;  // as a cost
 
@@ -75,9 +76,9 @@ class list_cache {
   void keep(const storage::read_transaction& txn, const storage::list_source& source,
             cached_list_ptr list);
 
-  // Drops the lists that were not used since the last sweep.
+  // Drops the lists that were not used since the last sweep, and what exceeds the budget.
   void sweep();
-  std::size_t bytes() const;
+  std::size_t bytes() const { return account_.bytes(); }
 
  private:
   struct entry {
@@ -94,11 +95,10 @@ class list_cache {
   // Whether a list of its cost fits.
   bool store(const std::string& name, entry added);
 
-  std::size_t bytes_max_;
+  cache_account account_;
   std::size_t cost_min_;
   mutable std::mutex mutex_;
   std::unordered_map<std::string, entry> entries_;
-  std::size_t bytes_ = 0;
 };
 
 // Sweeps the cache and the state's journal on a worker of `home`, as long as the cache exists.

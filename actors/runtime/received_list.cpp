@@ -1,6 +1,8 @@
 #include "actors/runtime/received_list.hpp"
 
-#include <atomic>
+#include <cstring>
+#include <mutex>
+#include <unordered_map>
 #include <utility>
 
 #include "actors/runtime/encoded_answer.hpp"
@@ -14,25 +16,15 @@ namespace {
 constexpr int few_copies = 5;
 constexpr std::size_t few_rows_bytes = std::size_t{32} * 1024;
 
-std::atomic<std::size_t> received_bytes_total{0};
-
 struct counted_list final : received_list {
   explicit counted_list(received_list list) : received_list(std::move(list)) {
-    received_bytes_total += bytes;
+    received_lists_account().add(own_bytes);
   }
-  ~counted_list() { received_bytes_total -= bytes; }
-};
+  ~counted_list() { received_lists_account().remove(own_bytes); }
 
-// A server that does not know the base sends its rows again.
-void reuse_equal_rows(const received_list& base, received_list& list) {
-  for (const auto& [from, to, count] :
-       common_rows(fingerprints_of(base.row_digests), fingerprints_of(list.row_digests))) {
-    for (std::uint32_t at = 0; at < count; ++at) {
-      if (list.row_digests[to + at] == base.row_digests[from + at])
-        list.rows.rows[to + at] = base.rows.rows[from + at];
-    }
-  }
-}
+  std::size_t own_bytes =
+      head->ByteSizeLong() + rows.rows.capacity() * (sizeof(row_ptr) + sizeof(row_digest));
+};
 
 std::unique_ptr<google::protobuf::Message> parsed_like(const google::protobuf::Message& type,
                                                        std::string_view bytes) {
@@ -41,6 +33,61 @@ std::unique_ptr<google::protobuf::Message> parsed_like(const google::protobuf::M
     return nullptr;
   return message;
 }
+
+// The rows that any list holds, by type and digest.
+class row_pool {
+ public:
+  // Null: the bytes are malformed.
+  row_ptr find_or_parse(const google::protobuf::Message& type, const row_digest& digest,
+                        std::string_view bytes) {
+    const key name{&type, digest};
+    std::unique_lock lock(mutex_);
+    if (const auto found = rows_.find(name); found != rows_.end()) {
+      if (auto known = found->second.lock())
+        return known;
+    }
+    lock.unlock();
+    auto message = parsed_like(type, bytes);
+    if (!message)
+      return nullptr;
+    row_ptr row = std::make_shared<const pooled_row>(std::move(message), *this, name);
+    const std::lock_guard adding(mutex_);
+    rows_[name] = row;
+    return row;
+  }
+
+ private:
+  using key = std::pair<const google::protobuf::Message*, row_digest>;
+  struct key_hash {
+    std::size_t operator()(const key& of) const noexcept {
+      std::size_t hash = 0;
+      std::memcpy(&hash, of.second.data(), sizeof(hash));
+      return hash;
+    }
+  };
+  struct pooled_row : shared_row {
+    pooled_row(std::unique_ptr<google::protobuf::Message> row, row_pool& owner, key own_key)
+        : shared_row(std::move(row)), pool(owner), name(std::move(own_key)) {
+      received_lists_account().add(bytes());
+    }
+    ~pooled_row() {
+      received_lists_account().remove(bytes());
+      const std::lock_guard lock(pool.mutex_);
+      // Another thread may have parsed the same row meanwhile.
+      if (const auto found = pool.rows_.find(name);
+          found != pool.rows_.end() && found->second.expired())
+        pool.rows_.erase(found);
+    }
+
+    row_pool& pool;
+    key name;
+  };
+
+  std::mutex mutex_;
+  std::unordered_map<key, std::weak_ptr<const shared_row>, key_hash> rows_;
+};
+
+row_pool received_rows;
 
 // Null: the response has no such list.
 const google::protobuf::Message* row_type_in(const google::protobuf::Message& response, int field) {
@@ -91,26 +138,25 @@ received_list_ptr decode_list(const messages::EncodedAnswer& encoded,
   list.head = parsed_like(response_type, sent->head);
   if (list.digest != encoded.digest() || !list.head)
     return nullptr;
-  if (encoded.copies().empty())
-    reuse_equal_rows(known, list);
-  else if (encoded.copies_size() <= few_copies && data->size() <= few_rows_bytes)
+  if (!encoded.copies().empty() && encoded.copies_size() <= few_copies &&
+      data->size() <= few_rows_bytes)
     list.similar_to = known.digest;
+  // The rows that stay count by their mean size, since visiting each would miss the CPU's cache.
+  list.bytes = known.bytes * (rows.size() - places.size()) /
+               std::max<std::size_t>(1, known.row_digests.size());
   for (std::size_t at = 0; at < places.size(); ++at) {
-    if (rows[places[at]])
-      continue;
-    auto row = parsed_like(*row_type, sent->rows[at]);
+    auto& row = rows[places[at]];
+    row = received_rows.find_or_parse(*row_type, list.row_digests[places[at]], sent->rows[at]);
     if (!row)
       return nullptr;
-    rows[places[at]] = std::make_shared<const shared_row>(std::move(row));
+    list.bytes += row->bytes();
   }
-  list.bytes = sent->head.size();
-  for (const auto& row : rows)
-    list.bytes += row->bytes() + sizeof(row_ptr) + sizeof(row_digest);
   return std::make_shared<counted_list>(std::move(list));
 }
 
-std::size_t received_lists_bytes() {
-  return received_bytes_total;
+cache_account& received_lists_account() {
+  static cache_account account(cache_kind::lists);
+  return account;
 }
 
 bool is_slow_to_copy(const received_list& list) {

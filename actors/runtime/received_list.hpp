@@ -1,4 +1,4 @@
-// A large list from a server, decoded and verified. Its versions share their unchanged rows.
+// A large list from a server, decoded and verified. All lists of a process share their equal rows.
 #pragma once
 
 #include <cstddef>
@@ -8,6 +8,7 @@
 
 #include <caf/fwd.hpp>
 
+#include "actors/runtime/cache_budget.hpp"
 #include "actors/runtime/shared_row.hpp"
 #include "messages/common.pb.h"
 
@@ -32,8 +33,8 @@ received_list_ptr decode_list(const messages::EncodedAnswer& encoded,
                               const google::protobuf::Message& response_type,
                               const received_list* base);
 
-// Of all lists in this process. Rows count once for each list that has them.
-std::size_t received_lists_bytes();
+// The memory of all lists and their rows.
+cache_account& received_lists_account();
 
 // Whether it is worth a worker thread to copy or render all its rows.
 bool is_slow_to_copy(const received_list& list);

@@ -7,8 +7,8 @@
 
 namespace troupe::actors {
 
-shared_answers::shared_answers(std::size_t bytes_max)
-    : bytes_max_(bytes_max),
+shared_answers::shared_answers(cache_budget& budget)
+    : account_(cache_kind::responses, budget),
       written_(process_metrics().counter(
           {"answers.written"}, "Responses encoded for sharing between identical requests.")) {}
 
@@ -35,7 +35,7 @@ shared_answers::question_ptr shared_answers::add(std::string words, writer write
   const auto at = in_use_.insert(in_use_.end(), {one, sweeps_});
   by_number_.emplace(one->number, at);
   by_words_.emplace(one->words, at);
-  bytes_ += bytes_of(*one);
+  account_.add(bytes_of(*one));
   make_room();
   return one;
 }
@@ -55,16 +55,16 @@ shared_answers::question_ptr shared_answers::variant(const question_ptr& of,
 void shared_answers::keep(const question_ptr& one, kept_answer answer) {
   written_.add();
   use(by_number_.at(one->number));
-  bytes_ -= bytes_of(*one);
+  account_.remove(bytes_of(*one));
   one->answer = std::move(answer);
-  bytes_ += bytes_of(*one);
+  account_.add(bytes_of(*one));
   make_room();
 }
 
 shared_answers::question_ptr shared_answers::use(place at) {
   in_use_.splice(in_use_.end(), at->is_set_aside ? set_aside_ : in_use_, at);
   if (std::exchange(at->is_set_aside, false))
-    bytes_ += bytes_of(*at->asked);
+    account_.add(bytes_of(*at->asked));
   at->sweeps = sweeps_;
   return at->asked;
 }
@@ -98,13 +98,16 @@ std::size_t shared_answers::bytes_of(const question& one) {
   return bookkeeping_bytes + 2 * one.words.size() + (written ? written->bytes() : 0);
 }
 
-// The one that was just used stays.
+// The one that was just used stays until the next sweep.
 void shared_answers::make_room() {
-  while (in_use_.size() > (bytes_ > bytes_max_ ? 1 : messages::limits::shared_questions_max))
+  while (in_use_.size() >
+         (bytes() > account_.bytes_max() ? 1 : messages::limits::shared_questions_max))
     retire_oldest();
 }
 
 void shared_answers::sweep(time_point now) {
+  while (bytes() > account_.bytes_max())
+    retire_oldest();
   if (now < next_sweep_)
     return;
   next_sweep_ = now + messages::limits::shared_answer_unused_min;
@@ -123,17 +126,17 @@ bool shared_answers::keep_history_of_oldest() {
   auto history = is_watched && one.answer.written ? one.answer.written->history() : nullptr;
   if (!history)
     return false;
-  bytes_ -= bytes_of(one);
+  account_.remove(bytes_of(one));
   // No state has this version, so it is never served.
   one.answer = {.written = std::move(history), .version = UINT64_MAX, .moment = UINT64_MAX};
-  bytes_ += bytes_of(one);
+  account_.add(bytes_of(one));
   use(in_use_.begin());
   return true;
 }
 
 void shared_answers::retire_oldest() {
   const auto at = in_use_.begin();
-  bytes_ -= bytes_of(*at->asked);
+  account_.remove(bytes_of(*at->asked));
   at->asked->answer = {};
   at->is_set_aside = true;
   set_aside_.splice(set_aside_.end(), in_use_, at);

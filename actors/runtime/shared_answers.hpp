@@ -15,6 +15,7 @@
 #include <unordered_map>
 #include <vector>
 
+#include "actors/runtime/cache_budget.hpp"
 #include "actors/runtime/shared_row.hpp"
 #include "messages/limits.hpp"
 
@@ -54,10 +55,11 @@ class shared_answers {
     writer write;
     kept_answer answer = {};              // set by keep()
     std::weak_ptr<question> origin = {};  // what its queries hold: itself, unless it is a variant
+    bool is_repeated = false;             // for its owner: a response to it was seen before
   };
   using question_ptr = std::shared_ptr<question>;
 
-  explicit shared_answers(std::size_t bytes_max = messages::limits::shared_answers_bytes_max);
+  explicit shared_answers(cache_budget& budget = process_cache_budget);
 
   // Adds one to the words of a question, so that no others can spell the same.
   static void add_word(std::string& words, std::string_view word);
@@ -77,7 +79,7 @@ class shared_answers {
 
   // Forgets what nobody asks any more. Every so often.
   void sweep(time_point now);
-  std::size_t bytes() const { return bytes_; }
+  std::size_t bytes() const { return account_.bytes(); }
 
  private:
   struct entry {
@@ -94,8 +96,7 @@ class shared_answers {
   void forget_unless_held(place set_aside);
   static std::size_t bytes_of(const question& one);
 
-  std::size_t bytes_max_;
-  std::size_t bytes_ = 0;  // of in_use_
+  cache_account account_;  // of in_use_
   std::uint64_t last_number_ = 0;
   std::list<entry> in_use_;     // the latest last
   std::list<entry> set_aside_;  // without answers, as long as somebody holds them

@@ -2,6 +2,7 @@
 
 #include <string>
 
+#include "actors/runtime/cache_budget.hpp"
 #include "actors/runtime/isolation.hpp"
 #include "actors/runtime/process_memory.hpp"
 #include "actors/runtime/seen_state.hpp"
@@ -19,7 +20,12 @@ process_gauges::process_gauges(metrics_registry& metrics)
           metrics.gauge({"runtime.resident_bytes"}, "Resident memory of the process, in bytes.")),
       state_age_(
           metrics.gauge({"state.age_seconds"},
-                        "Age of what this agent knows of its datacenter; 0 while it is current.")) {
+                        "Age of what this agent knows of its datacenter; 0 while it is current.")),
+      cache_limit_(metrics.gauge({"runtime.cache_limit_bytes"},
+                                 "The memory budget of all caches, in bytes.")) {
+  for (const auto* kind : cache_kind_names)
+    cache_bytes_.push_back(&metrics.gauge({"runtime.cache_bytes", {{"cache", kind}}},
+                                          "Estimated memory of the caches, in bytes."));
   metrics
       .gauge({"version", {{"version", std::string(messages::consul_version)}, {"pre_release", ""}}},
              "Always 1; the label holds the Consul API version.")
@@ -29,6 +35,10 @@ process_gauges::process_gauges(metrics_registry& metrics)
 
 void process_gauges::update() {
   actor_meter::publish_all();
+  cache_limit_.set(static_cast<double>(process_cache_budget.limit()));
+  for (std::size_t kind = 0; kind < cache_bytes_.size(); ++kind)
+    cache_bytes_[kind]->set(
+        static_cast<double>(process_cache_budget.used(static_cast<cache_kind>(kind))));
   const auto memory = read_process_memory();
   allocated_.set(static_cast<double>(memory.anonymous_bytes));
   from_system_.set(static_cast<double>(memory.anonymous_bytes + memory.swapped_bytes));

@@ -2,6 +2,8 @@
 // when they are about to be shown.
 #pragma once
 
+#include <vector>
+
 #include "actors/telemetry/metrics.hpp"
 
 namespace troupe::actors {
@@ -17,6 +19,8 @@ class process_gauges {
   gauge_metric& from_system_;
   gauge_metric& resident_;
   gauge_metric& state_age_;
+  gauge_metric& cache_limit_;
+  std::vector<gauge_metric*> cache_bytes_;  // by cache_kind
 };
 
 }  // namespace troupe::actors

@@ -6,6 +6,7 @@
 #include <caf/send.hpp>
 
 #include "actors/runtime/isolation.hpp"
+#include "actors/runtime/next_tick.hpp"
 #include "actors/runtime/outside.hpp"
 #include "actors/runtime/seen_state.hpp"
 #include "gateway/dns/names.hpp"
@@ -103,7 +104,7 @@ void dns_lane::reconfigure(dns_settings settings) {
     settings.uses_wan_addresses = settings_.uses_wan_addresses;
     settings_ = std::move(settings);
     // These rows are filtered by the previous only_passing, and revalidation would not notice.
-    kept_ = {};
+    kept_.clear();
     for (auto& [key, search] : searches_)
       search.may_cache = false;
     if (needs_.fallback)
@@ -505,7 +506,7 @@ void dns_lane::on_tick() {
 }
 
 void dns_lane::sweep(time_point at) {
-  next_sweep_ = at + tick_interval;
+  next_sweep_ = at + actors::until_next_second(at);
   invalid_token_.reset();
   if (needs_.fallback)
     needs_.fallback->review(settings_, known_cluster(settings_));

@@ -40,10 +40,10 @@ void kept_findings::keep(const std::string& key, std::shared_ptr<const findings>
     kept->second.asked_at = asked_at;
     return;
   }
-  const auto more = kept_size(*found);
+  const auto more = kept_size(*found) * bytes_per_instance;
   const auto is_filled = [&](std::size_t quarters) {
     return entries_.size() >= limits::dns_rows_kept_max / 4 * quarters ||
-           instances_ + more > limits::dns_rows_instances_max / 4 * quarters;
+           account_.bytes() + more > account_.bytes_max() / 4 * quarters;
   };
   forget(key);
   if (is_filled(4)) {
@@ -54,17 +54,17 @@ void kept_findings::keep(const std::string& key, std::shared_ptr<const findings>
   }
   if (is_filled(4))
     return;
-  instances_ += more;
+  account_.add(more);
   entries_[key] = {std::move(found), asked_at};
 }
 
 void kept_findings::forget(const std::string& key) {
   if (const auto kept = entries_.extract(key))
-    instances_ -= kept_size(*kept.mapped().found);
+    account_.remove(kept_size(*kept.mapped().found) * bytes_per_instance);
 }
 
 void kept_findings::sweep(time_point now) {
-  drop_old(now, 0);
+  drop_old(now, account_.bytes() > account_.bytes_max() ? SIZE_MAX : 0);
 }
 
 void kept_findings::drop_old(time_point now, std::size_t spared_size_min) {
@@ -75,7 +75,7 @@ void kept_findings::drop_old(time_point now, std::size_t spared_size_min) {
                              : limits::dns_rows_age_max;
     const bool old = now - each.second.asked_at > age_max;
     if (old)
-      instances_ -= kept_size(found);
+      account_.remove(kept_size(found) * bytes_per_instance);
     return old;
   });
 }

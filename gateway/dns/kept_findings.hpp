@@ -10,6 +10,7 @@
 #include <string_view>
 #include <unordered_map>
 
+#include "actors/runtime/cache_budget.hpp"
 #include "gateway/dns/findings.hpp"
 
 namespace troupe::gateway::dns {
@@ -18,12 +19,21 @@ class kept_findings {
  public:
   using time_point = std::chrono::steady_clock::time_point;
 
+  static constexpr std::size_t bytes_per_instance = 512;  // an estimate
+
+  explicit kept_findings(actors::cache_budget& budget = actors::process_cache_budget)
+      : account_(actors::cache_kind::responses, budget) {}
+
   // Null: none, or too old.
   std::shared_ptr<const findings> find(std::string_view key, time_point now) const;
   // Of any age; null: none, or not worth comparing.
   std::shared_ptr<const findings> to_compare(std::string_view key) const;
   void keep(const std::string& key, std::shared_ptr<const findings> found, time_point asked_at);
   void forget(const std::string& key);
+  void clear() {
+    entries_.clear();
+    account_.set(0);
+  }
   // Drops what is too old.
   void sweep(time_point now);
   std::size_t size() const { return entries_.size(); }
@@ -43,7 +53,7 @@ class kept_findings {
   void drop_old(time_point now, std::size_t spared_size_min);
 
   std::unordered_map<std::string, entry, hash, std::equal_to<>> entries_;
-  std::size_t instances_ = 0;
+  actors::cache_account account_;
 };
 
 }  // namespace troupe::gateway::dns

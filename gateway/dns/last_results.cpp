@@ -118,11 +118,16 @@ bool last_results::record(std::string_view key, lookup_result result) {
     messages::limit_reached<"dns_stale_entries_max">();
     erase(entries_.back());
   }
+  set_bytes_max(bytes_max_);
+  return true;
+}
+
+void last_results::set_bytes_max(std::size_t bytes) {
+  bytes_max_ = bytes;
   while (bytes_ > bytes_max_) {
     messages::limit_reached<"dns_stale_bytes_max">();
     erase(entries_.front().bytes > bytes_max_ ? entries_.front() : entries_.back());
   }
-  return true;
 }
 
 void last_results::replace(entry& kept, lookup_result result) {

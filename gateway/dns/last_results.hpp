@@ -38,7 +38,7 @@ class last_results {
   using time_point = std::chrono::steady_clock::time_point;
 
   explicit last_results(std::size_t entries_max = messages::limits::dns_stale_entries_max,
-                        std::size_t bytes_max = messages::limits::dns_stale_bytes_max)
+                        std::size_t bytes_max = SIZE_MAX)
       : entries_max_(entries_max), bytes_max_(bytes_max) {}
 
   // False: it is from a lagging server, and a later state is known.
@@ -52,6 +52,8 @@ class last_results {
   // Whether its last lookup failed.
   bool is_failing(std::string_view key) const;
   void clear();
+  // Drops what no longer fits.
+  void set_bytes_max(std::size_t bytes);
 
   std::size_t size() const { return entries_.size(); }
   std::size_t bytes() const { return bytes_; }

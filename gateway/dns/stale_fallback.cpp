@@ -17,8 +17,11 @@ stale_fallback::admission stale_fallback::begin(std::string_view key, const std:
 bool stale_fallback::record(std::string_view key, std::uint64_t epoch, lookup_result result) {
   const std::lock_guard lock(mutex_);
   is_failing_ = false;
-  if (epoch == epoch_)
-    return results_.record(key, std::move(result));
+  if (epoch == epoch_) {
+    const bool is_latest = results_.record(key, std::move(result));
+    apply_budget();
+    return is_latest;
+  }
   // It cannot be kept, and may have shown a removal.
   if (epoch == 0 && results_.size() > 0)
     reset();
@@ -49,6 +52,12 @@ void stale_fallback::review(const dns_settings& settings, std::uint64_t cluster_
       former != 0 && former != cluster_id)
     reset();
   authorize(token, settings);
+  apply_budget();
+}
+
+void stale_fallback::apply_budget() {
+  results_.set_bytes_max(account_.bytes_max());
+  account_.set(results_.bytes());
 }
 
 bool stale_fallback::authorize(const std::string& token, const dns_settings& settings) {

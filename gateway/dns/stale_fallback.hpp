@@ -11,6 +11,7 @@
 #include <utility>
 
 #include "actors/runtime/authorize.hpp"
+#include "actors/runtime/cache_budget.hpp"
 #include "gateway/dns/last_results.hpp"
 #include "gateway/dns/settings.hpp"
 
@@ -43,10 +44,12 @@ class stale_fallback {
  private:
   bool authorize(const std::string& token, const dns_settings& settings);
   void reset();
+  void apply_budget();
 
   const actors::access_rules access_;
   std::mutex mutex_;
   last_results results_;
+  actors::cache_account account_{actors::cache_kind::stale_dns};
   std::uint64_t epoch_ = 1;
   messages::RequestContext caller_;
   std::string rights_;

@@ -10,6 +10,8 @@
 #include "actors/runtime/admission/admission_queue.hpp"
 #include "actors/runtime/errors.hpp"
 #include "actors/runtime/hold_timeout.hpp"
+#include "actors/runtime/next_tick.hpp"
+#include "actors/runtime/outside.hpp"
 #include "actors/runtime/spare_blocks.hpp"
 #include "gateway/http/audit/record.hpp"
 #include "gateway/http/catalog/overview.hpp"
@@ -277,6 +279,7 @@ void gateway::forget(exchange& what) {
   if (auto* waits = find(what.ticket); waits != nullptr) {
     waits->what = nullptr;
     waits->known.reset();
+    waits->streamed = 0;
     free_.push_back(static_cast<std::uint32_t>(what.ticket & place_mask));
   }
   what.ticket = 0;
@@ -453,9 +456,10 @@ void gateway::respond_with(exchange& what, api_response head, std::unique_ptr<bo
 // By the io_thread's timer, which ends with the thread. CAF's clock would go on to wake an actor
 // whose thread is gone.
 void gateway::tick_later() {
-  home().post_after(tick_interval, [self = caf::actor_cast<actors::gateway_actor>(this)] {
-    caf::anon_send(self, messages::GatewayTick{});
-  });
+  home().post_after(actors::until_next_second(actors::steady_now()),
+                    [self = caf::actor_cast<actors::gateway_actor>(this)] {
+                      caf::anon_send(self, messages::GatewayTick{});
+                    });
 }
 
 // The targets keep time limits of their own; this is for one that broke its promise.
@@ -471,6 +475,8 @@ void gateway::on_tick() {
   // NOLINTNEXTLINE(modernize-loop-convert)
   for (std::size_t place = 0; place < waiters_.size(); ++place) {
     auto* what = waiters_[place].what;
+    if (waiters_[place].streamed != 0)
+      needs_.shared->find(waiters_[place].streamed);  // counts as a use
     if (what == nullptr || waiters_[place].due_tick > tick_)
       continue;
     fail(*what, {messages::errc::timed_out, "rpc error: request timed out"});

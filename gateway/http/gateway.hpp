@@ -131,7 +131,8 @@ class gateway : public actors::io_actor<actors::gateway_actor>, public http_gate
     std::uint32_t generation = 0;
     bool is_sent = false;  // handle_message() will see its response
     std::uint64_t due_tick = 0;
-    shared_response_ptr known;  // whose digest was told
+    shared_response_ptr known;   // whose digest was told
+    std::uint64_t streamed = 0;  // the shared response that a stream compares the next one with
   };
   using question_ptr = actors::shared_answers::question_ptr;
   struct decoding;

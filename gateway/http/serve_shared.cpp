@@ -6,6 +6,7 @@
 #include "actors/runtime/encoded_answer.hpp"
 #include "actors/runtime/received_list.hpp"
 #include "gateway/http/gateway.hpp"
+#include "gateway/http/streams/list_changes.hpp"
 
 namespace troupe::gateway {
 
@@ -13,6 +14,8 @@ namespace {
 
 // To read and render more would keep the thread's other connections waiting.
 constexpr std::size_t decoded_here_bytes_max = std::size_t{128} * 1024;
+
+constexpr std::size_t kept_at_once_bytes_max = std::size_t{64} * 1024;
 
 shared_response_ptr as_response(actors::written_ptr written) {
   return std::static_pointer_cast<const shared_response>(std::move(written));
@@ -74,6 +77,8 @@ void gateway::ask_with_others(const exchange& what, target whom, m::RequestConte
       question_of(what.request, how, how.shared == sharing::always || what.may_block);
   if (!question)
     return;
+  if (has_position(what.request))
+    find(what.ticket)->streamed = question->number;
   asked.set_takes_encoded(true);
   asked.set_takes_rows(true);
   if (whom == target::router)  // the request cache lives on another thread
@@ -103,6 +108,8 @@ void gateway::on_encoded_answer(std::uint64_t ticket, const google::protobuf::Me
   auto encoded = std::move(*meta.mutable_encoded());
   const auto& request = waits->what->request;
   const auto question = question_of(request, how, true);
+  if (waits->what->may_block || has_position(request))
+    question->is_repeated = true;
   for (const auto& known : {waits->known, as_response(question->answer.written)}) {
     if (known && known->digest() == encoded.digest())
       return respond(*take(ticket), known->for_one(meta));
@@ -127,7 +134,9 @@ void gateway::on_encoded_answer(std::uint64_t ticket, const google::protobuf::Me
 
 void gateway::on_decoded(const decoding& work) {
   decodings_.erase({work.question->number, work.encoded.digest()});
-  if (work.made)
+  // A large response that is requested only once would displace others.
+  const bool is_repeated = std::exchange(work.question->is_repeated, true);
+  if (work.made && (is_repeated || (*work.made)->bytes() <= kept_at_once_bytes_max))
     needs_.shared->keep(work.question, {.written = *work.made});
   for (const auto& [ticket, meta] : work.askers) {
     if (auto* waiting = take(ticket))

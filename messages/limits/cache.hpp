@@ -12,7 +12,6 @@ using namespace std::chrono_literals;
 
 // Each keeps one blocking query waiting at a server.
 inline constexpr std::size_t cache_entries_max = 16'384;
-inline constexpr std::size_t cache_bytes_max = std::size_t{256} << 20;  // of keys and answers
 inline constexpr std::size_t cache_waiters_max = waiting_queries_max;
 inline constexpr auto cache_unused_max = 72h;         // then an entry is dropped, as Consul does
 inline constexpr auto cache_refresh_retry_min = 1s;   // after an error; doubles up to the next

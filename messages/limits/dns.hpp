@@ -25,9 +25,8 @@ inline constexpr auto dns_rows_age_max = std::chrono::milliseconds{10};
 // Of so many instances it costs less to ask whether they have changed than to read them again.
 inline constexpr std::size_t dns_rows_compared_min = 8;
 inline constexpr auto dns_rows_compared_age_max = 30s;
-inline constexpr std::size_t dns_rows_kept_max = 4096;         // names, of one I/O thread
-inline constexpr std::size_t dns_rows_instances_max = 65'536;  // of all of them
-inline constexpr std::size_t dns_cname_chain_max = 8;          // Consul follows 3
+inline constexpr std::size_t dns_rows_kept_max = 4096;  // names, of one I/O thread
+inline constexpr std::size_t dns_cname_chain_max = 8;   // Consul follows 3
 // CNAME and SRV targets of one response that are looked up at once; the others wait. More would
 // overflow a recursor's receive buffer.
 inline constexpr std::size_t dns_targets_at_once = 64;
@@ -44,6 +43,5 @@ inline constexpr auto dns_stale_ttl = 5s;
 inline constexpr auto dns_stale_age_max = 72h;
 inline constexpr auto dns_stale_no_path_grace = 5min;
 inline constexpr std::size_t dns_stale_entries_max = 16'384;
-inline constexpr std::size_t dns_stale_bytes_max = 32 << 20;
 
 }  // namespace troupe::messages::limits

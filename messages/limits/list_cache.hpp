@@ -6,7 +6,6 @@
 
 namespace troupe::messages::limits {
 
-inline constexpr std::size_t list_cache_bytes_max = std::size_t{128} << 20;
 // In stored rows read: about 30 service instances.
 inline constexpr std::size_t cached_list_cost_min = 128;
 // An unused list is dropped after this, at the latest after twice that.

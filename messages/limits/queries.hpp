@@ -28,7 +28,6 @@ inline constexpr std::size_t delta_list_bytes_min = std::size_t{16} << 10;
 // Earlier versions of one list that a server knows, and their rows, of 8 bytes each.
 inline constexpr std::size_t delta_history_max = 32;
 inline constexpr std::size_t delta_history_rows_max = 400'000;
-inline constexpr std::size_t held_lists_max = 8192;                          // of each router
-inline constexpr std::size_t held_lists_bytes_max = std::size_t{256} << 20;  // of the process
+inline constexpr std::size_t held_lists_max = 8192;  // of each router
 
 }  // namespace troupe::messages::limits

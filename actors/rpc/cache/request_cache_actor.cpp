@@ -30,8 +30,8 @@ using std::chrono::seconds;
 // A timer cannot be taken back: none is set for longer, so that few are left over.
 constexpr seconds tick_interval_max{1};
 
-// Serialised, a message is about half of what it is in memory.
-constexpr std::size_t memory_factor = 2;
+// An entry has its request in several places while its blocking query waits.
+constexpr std::size_t cache_entry_overhead = 4096;
 
 void mark(m::QueryMeta& meta, const cached_answer& found, m::Consistency asked_for) {
   meta.set_consistency(asked_for);
@@ -319,7 +319,7 @@ void request_cache_state::on_tick() {
     armed_for_.reset();
   const bool sweeps = next_sweep_ <= now();
   if (sweeps)
-    next_sweep_ = now() + tick_interval_max;
+    next_sweep_ = now() + until_next_second(now());
   if (sweeps && resolver_) {
     resolver_->tick(now());
     run_resolver();
@@ -327,6 +327,11 @@ void request_cache_state::on_tick() {
   if (access_changed_.exchange(false) || (sweeps && has_acls()))
     core_.reauthorize([this](const std::string& token) { return rights_of(token); }, now());
   if (sweeps) {
+    // A list that is being decoded may exceed the budget for a moment.
+    const auto& lists = received_lists_account();
+    sweeps_over_budget_ = lists.bytes() > lists.bytes_max() ? sweeps_over_budget_ + 1 : 0;
+    if (sweeps_over_budget_ > 2)
+      core_.release_lists();
     const bool is_current = process_seen_state().age().count() == 0;
     if (!std::exchange(was_current_, is_current) && is_current)
       core_.retry_failed(now());
@@ -350,6 +355,8 @@ request_cache_state::waiting_ptr request_cache_state::take(waiter_id id) {
 }
 
 void request_cache_state::carry_out(const cache_output& output) {
+  account_.set(core_.bytes());
+  core_.set_bytes_max(account_.bytes_max());
   for (const auto& [id, found] : output.answers)
     if (const auto waiting = take(id))
       waiting->deliver(found);
@@ -405,8 +412,8 @@ void request_cache_state::fetch(const fetch_order& order) {
             if (has_acls())
               found.content_hash = found.list ? std::hash<std::string>()(found.list->digest)
                                               : content_hash_of(reply, *reply.mutable_meta());
-            // A list counts against held_lists_bytes_max instead.
-            found.bytes = reply.ByteSizeLong() * memory_factor;
+            // A list has its own account.
+            found.bytes = cache_entry_overhead + reply.SpaceUsedLong();
             found.answer = std::make_shared<const answer_to<Request>>(std::move(reply));
             core_.fetched(id, std::move(found), now());
             carry_out(core_.take_output());

@@ -92,7 +92,9 @@ class request_cache_state : public io_actor<whole_request_cache> {
 
   request_cache_needs needs_;
   request_cache_core core_;
-  shared_answers shown_;  // what of its answers each audience sees
+  cache_account account_{cache_kind::requests};  // of core_
+  int sweeps_over_budget_ = 0;                   // of the lists, in a row
+  shared_answers shown_;                         // what of its answers each audience sees
   std::unordered_map<std::uint64_t, waiting_ptr> waiting_;  // by waiter_id
   std::optional<time_point> armed_for_;
   std::unique_ptr<tokens::token_resolver> resolver_;  // on a client agent

@@ -81,6 +81,10 @@ void request_cache_core::fetched(fetch_id id, fetched_answer found, time_point n
   bytes_ -= kept->bytes;
   kept->bytes = kept->key.size() + found.bytes;
   bytes_ += kept->bytes;
+  if (kept->bytes > options_.bytes_max)
+    oversized_.insert(kept->id);
+  else
+    oversized_.erase(kept->id);
   kept->answer = std::move(found.answer);
   kept->list = std::move(found.list);
   // 0 would mean not to block.
@@ -143,6 +147,19 @@ bool request_cache_core::end_if_beyond(waiter_id id, std::uint64_t reached, time
   one.deadline = now;
   waits_.insert({now, id});
   return true;
+}
+
+void request_cache_core::release_lists() {
+  std::vector<entry_id> holders;
+  for (const auto& [used, id] : by_use_) {
+    if (entries_.at(id).list)
+      holders.push_back(id);
+  }
+  holders.resize((holders.size() + 1) / 2);
+  for (const auto id : holders) {
+    messages::limit_reached<"cache_bytes_max">();
+    drop(entries_.at(id));
+  }
 }
 
 void request_cache_core::retry_failed(time_point now) {
@@ -246,6 +263,7 @@ void request_cache_core::drop(entry& kept) {
     due_.erase({*kept.due, kept.id});
   by_use_.erase({kept.last_used, kept.id});
   by_key_.erase(kept.key);
+  oversized_.erase(kept.id);
   bytes_ -= kept.bytes;
   entries_.erase(entry_id(kept.id));
 }
@@ -253,7 +271,17 @@ void request_cache_core::drop(entry& kept) {
 // What is waited for stays, so waiters may hold more than bytes_max for a while: to be called
 // whenever one has left.
 void request_cache_core::shrink() {
-  while (bytes_ > options_.bytes_max && !by_use_.empty()) {
+  // No eviction of others can make room for an oversized entry.
+  std::size_t awaited = 0;
+  for (auto next = oversized_.begin(); next != oversized_.end();) {
+    if (auto& kept = entries_.at(*next++); !kept.waiters.empty()) {
+      awaited += kept.bytes;
+    } else {
+      messages::limit_reached<"cache_bytes_max">();
+      drop(kept);
+    }
+  }
+  while (bytes_ - awaited > options_.bytes_max && !by_use_.empty()) {
     messages::limit_reached<"cache_bytes_max">();
     drop(entries_.at(by_use_.begin()->second));
   }

@@ -55,7 +55,7 @@ using query_ticket = messages::named<struct cache_ticket_tag, std::uint64_t>;
 
 struct request_cache_options {
   std::size_t entries_max = messages::limits::cache_entries_max;
-  std::size_t bytes_max = messages::limits::cache_bytes_max;
+  std::size_t bytes_max = SIZE_MAX;
   std::size_t waiters_max = messages::limits::cache_waiters_max;
   duration unused_max = messages::limits::cache_unused_max;
   duration retry_min = messages::limits::cache_refresh_retry_min;
@@ -142,6 +142,10 @@ class request_cache_core {
   // Who waited with this ticket, and does no more.
   std::optional<waiter_id> cancel(query_ticket ticket);
   void tick(time_point now);
+  // Lists have a budget of their own. Evicts the older half of the idle entries that hold one.
+  void release_lists();
+  // Takes effect with the next response or tick.
+  void set_bytes_max(std::size_t bytes) { options_.bytes_max = bytes; }
   // Ends the wait if its index is beyond the datacenter's, and so comes from a lost state.
   // False: there is no response yet to tell by.
   bool end_if_beyond(waiter_id id, std::uint64_t reached, time_point now);
@@ -233,6 +237,7 @@ class request_cache_core {
   std::map<entry_id, entry> entries_;
   std::unordered_map<std::string_view, entry_id> by_key_;  // views of the entries' keys
   std::map<fetch_id, entry_id> fetches_;
+  std::set<entry_id> oversized_;                      // each exceeded bytes_max alone
   std::set<std::pair<time_point, entry_id>> by_use_;  // least recently used first
   std::set<std::pair<time_point, entry_id>> due_;     // a fetch overdue or to be started
   std::map<waiter_id, waiter> waiters_;

@@ -35,14 +35,15 @@ bool is_instance_list(const request_type& type) {
          type.is.response == &m::ServiceNodes::default_instance();
 }
 
-// The last quarter is for the next versions of the lists that are held.
+// Its rows may be held already, so only hold() knows whether it fits.
 bool has_room_for_list(const m::EncodedAnswer& whole) {
-  constexpr std::size_t decoded_factor = 8;
+  constexpr std::size_t decoded_factor = 16;
+  const auto& held = received_lists_account();
   // Thousands of small watches would grow by more than their deltas are worth.
   if (whole.size() < m::limits::delta_list_bytes_min)
-    return received_lists_bytes() <= m::limits::held_lists_bytes_max / 32;
-  return received_lists_bytes() + whole.size() * decoded_factor <=
-         m::limits::held_lists_bytes_max / 4 * 3;
+    return held.bytes() <= held.bytes_max() / 16;
+  return std::max<std::size_t>(held.bytes(), whole.size() * decoded_factor) <=
+         held.bytes_max() / 8 * 7;
 }
 
 }  // namespace
@@ -157,7 +158,7 @@ void held_lists::deliver_decoded(caf::message response, on_response done) {
 }
 
 bool held_lists::hold(const std::string& key, const list_ptr& list) {
-  if (received_lists_bytes() > m::limits::held_lists_bytes_max) {
+  if (const auto& held = received_lists_account(); held.bytes() > held.bytes_max()) {
     latest_.erase(key);
     return false;
   }
@@ -185,8 +186,9 @@ void held_lists::sweep_later() {
 void held_lists::sweep() {
   is_sweep_due_ = false;
   const auto unused = std::make_shared<std::vector<list_ptr>>();
+  const bool is_over = received_lists_account().bytes() > received_lists_account().bytes_max();
   for (auto& [key, held] : latest_) {
-    if (!std::exchange(held.is_used, false))
+    if (!std::exchange(held.is_used, false) || is_over)
       unused->push_back(std::move(held.list));
   }
   std::erase_if(latest_, [](const auto& each) { return !each.second.list; });

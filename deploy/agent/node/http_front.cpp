@@ -158,6 +158,7 @@ messages::result<std::unique_ptr<http_front>> http_front::open(caf::actor_system
           [&sinks = made->audit](const std::string& line) { sinks.write(line); });
   }
   auto options = connection_options_of(config);
+  options.unfetched_bytes_max = needs.unread_response_bytes;
   options.connections_per_client_max = needs.connections_per_client_max;
   made->server = std::make_unique<gateway::http_server>(lanes, options);
   std::unique_ptr<http_front> front(new http_front(std::move(made)));

@@ -52,6 +52,7 @@ struct http_front_needs {
   std::shared_ptr<const actors::published_services> services = {};
   caf::actor problems = {};
   caf::actor cluster_monitor = {};
+  std::size_t unread_response_bytes = messages::limits::unfetched_answers_bytes_max;
 };
 
 class http_front {

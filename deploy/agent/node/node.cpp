@@ -6,6 +6,7 @@
 
 #include <caf/send.hpp>
 
+#include "actors/runtime/cache_budget.hpp"
 #include "actors/runtime/hold_timeout.hpp"
 #include "actors/runtime/own_request.hpp"
 #include "actors/telemetry/log.hpp"
@@ -21,17 +22,11 @@ using messages::result;
 
 namespace {
 
-std::size_t io_thread_count() {
-  constexpr std::size_t most = 8;
-  return std::clamp<std::size_t>(std::thread::hardware_concurrency(), 1, most);
-}
-
-caf::actor_system_config& actor_settings(caf::actor_system_config& settings) {
+caf::actor_system_config& actor_settings(caf::actor_system_config& settings, std::size_t threads) {
   // The stealing policy lets timers wait for seconds under load.
   settings.set("scheduler.policy", caf::atom("sharing"));
-  const auto cores = std::max<std::size_t>(2, std::thread::hardware_concurrency());
   settings.set("scheduler.max-threads",
-               storage::threads_within(storage::address_space_limit(), cores));
+               storage::threads_within(storage::address_space_limit(), threads));
   settings.set("scheduler.max-throughput", std::size_t{50});
   return settings;
 }
@@ -49,14 +44,22 @@ std::function<result<void>()> with_quorum_check(std::optional<raft_departure> de
 
 }  // namespace
 
-void actor_host::start() {
-  system = std::make_unique<caf::actor_system>(actor_settings(settings));
-  for (std::size_t i = 0; i < io_thread_count(); ++i) {
-    threads.emplace_back(std::make_unique<actors::io_thread>(*system))->start();
+void actor_host::start(const agent_config& config) {
+  plan = plan_resources(read_host_resources(), config.server,
+                        static_cast<std::size_t>(config.performance.io_threads));
+  set_cache_budget(config);
+  system = std::make_unique<caf::actor_system>(actor_settings(settings, plan.scheduler_threads));
+  for (std::size_t i = 0; i < plan.io_threads; ++i) {
+    threads.emplace_back(std::make_unique<actors::io_thread>(*system, plan.workers))->start();
     handlers.push_back(std::make_shared<actors::router::handler_table>());
   }
   control_thread = std::make_unique<actors::io_thread>(*system);
   control_thread->start("control");
+}
+
+void actor_host::set_cache_budget(const agent_config& config) const {
+  const auto given = static_cast<std::size_t>(config.limits.cache_size_mb) << 20U;
+  actors::process_cache_budget.set_limit(given > 0 ? given : plan.cache_bytes);
 }
 
 void actor_host::join() {
@@ -104,7 +107,7 @@ result<void> node::parts::start(callbacks tell) {
     return loaded;
   if (auto ruled = security.start_access(); !ruled)
     return ruled;
-  host.start();
+  host.start(config);
   api.open_grpc();
   if (auto started = members.start_gossip(); !started)
     return started;

@@ -30,7 +30,8 @@ messages::result<void> api_listeners::start_http() {
                                   .xds = xds,
                                   .services = local.services,
                                   .problems = local.problem_monitor,
-                                  .cluster_monitor = local.cluster_monitor});
+                                  .cluster_monitor = local.cluster_monitor,
+                                  .unread_response_bytes = host.plan.unread_response_bytes});
   if (!opened)
     return opened.error();
   http = std::move(*opened);

@@ -41,6 +41,7 @@
 #include "deploy/agent/node/node.hpp"
 #include "deploy/agent/node/prober_factory.hpp"
 #include "deploy/agent/node/raft_departure.hpp"
+#include "deploy/agent/node/resource_plan.hpp"
 #include "messages/limits.hpp"
 #include "storage/data_dir/data_directory.hpp"
 #include "storage/data_dir/server_storage.hpp"
@@ -152,8 +153,10 @@ struct actor_host {
   std::vector<std::shared_ptr<actors::router::handler_table>> handlers;  // of each
   // Gossip and RPC links. It serves no client, so their load cannot delay a heartbeat.
   std::unique_ptr<actors::io_thread> control_thread;
+  resource_plan plan;
 
-  void start();
+  void start(const agent_config& config);
+  void set_cache_budget(const agent_config& config) const;
   template <class Handle>
   Handle own(Handle actor) {
     return supervisor.own(std::move(actor));

@@ -190,6 +190,7 @@ void agent_actors::apply(const agent_config& wanted) const {
                   rates.read_rate, rates.write_rate);
   rpc.calls->set(given.rpc_rate, static_cast<double>(given.rpc_max_burst));
   connections_per_client_max.set(static_cast<int>(given.http_max_conns_per_client));
+  host.set_cache_budget(wanted);
   reload_tokens(*security.tokens, wanted);
   watches->replace(wanted.watches);
 }

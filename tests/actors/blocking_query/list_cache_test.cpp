@@ -3,6 +3,7 @@
 
 #include <deque>
 #include <random>
+#include <set>
 #include <thread>
 
 #include <google/protobuf/text_format.h>
@@ -12,8 +13,13 @@
 #include "actors/catalog/requests.hpp"
 #include "actors/kv_shard/kv_queries.hpp"
 #include "actors/kv_shard/requests.hpp"
+#include "actors/prepared_query/prepared_queries.hpp"
+#include "actors/prepared_query/requests.hpp"
 #include "messages/acl/built_in.hpp"
 #include "messages/json/json_codec.hpp"
+#include "storage/catalog/check_tally.hpp"
+#include "storage/catalog/read_catalog.hpp"
+#include "storage/catalog/read_overview.hpp"
 #include "tests/storage/replica.hpp"
 
 namespace troupe::actors::reads::list_cache_cases {
@@ -181,8 +187,9 @@ class cached_lists : public testing::Test {
 
 TEST_F(cached_lists, equal_a_plain_evaluation_after_every_random_write) {
   constexpr std::size_t tiny_bytes = 12'000;
-  list_cache roomy(m::limits::list_cache_bytes_max, 0);
-  list_cache tiny(tiny_bytes, 4);
+  list_cache roomy(process_cache_budget, 0);
+  cache_budget budget(tiny_bytes * 8 / 5);  // the rest is reserved
+  list_cache tiny(budget, 4);
   std::deque<read_transaction> snapshots;
   std::optional<storage::snapshot_file> saved;
   for (int step = 1; step <= 1500 && !HasFailure(); ++step) {
@@ -208,6 +215,91 @@ TEST_F(cached_lists, equal_a_plain_evaluation_after_every_random_write) {
     EXPECT_GT(rows, 500U) << type;
 }
 
+TEST_F(cached_lists, give_a_prepared_query_the_same_instances_in_the_same_order) {
+  list_cache cache(process_cache_budget, 0);
+  for (int step = 0; step < 500; ++step) {
+    write_at_random();
+    auto txn = store_.read();
+    compare<m::PreparedQueryExecute>(
+        txn, cache,
+        "shuffle_seed: <1|2|3> limit: <0|0|2> definition { service { service: '<web|db>' "
+        "<|only_passing: true> <||tags: '!x'> <||connect: true> } }",
+        "");
+  }
+  EXPECT_GT(cache.bytes(), 0U);
+}
+
+TEST_F(cached_lists, the_selected_services_are_those_of_the_selected_instances) {
+  std::size_t listed = 0;
+  for (int step = 0; step < 500; ++step) {
+    write_at_random();
+    const auto txn = store_.read();
+    const auto* who = callers_[random_() % callers_.size()].get();
+    const auto request =
+        parse<m::ServicesQuery>(expand("options { <node_meta { key: 'r' value: '1' } <|filter: "
+                                       "'ServicePort == 1'>|filter: 'Node != n2'> }"));
+    const auto filter =
+        *m::filter::expression::compile(request.options().filter(), *m::ServiceNode::descriptor());
+    acl_view plain(nullptr, who);
+    std::map<std::string, std::set<std::string>> wanted;
+    m::ServiceNodes all;
+    for (const auto* selection : {"service: 'web'", "service: 'db'"})
+      storage::read_service_nodes(txn, parse<m::ServiceSelection>(selection), all);
+    plain.filter(all);
+    for (const auto& row : all.nodes()) {
+      if (filter.matches(row) &&
+          (request.options().node_meta().empty() || row.node_meta().contains("r")))
+        wanted[row.service_name()].insert(row.service_tags().begin(), row.service_tags().end());
+    }
+    acl_view view(nullptr, who);
+    m::Services reply;
+    query<m::ServicesQuery>::run(txn, request, filter, view, reply);
+    decltype(wanted) found;
+    for (const auto& [name, tags] : reply.services())
+      found[name].insert(tags.tags().begin(), tags.tags().end());
+    ASSERT_EQ(found, wanted) << step;
+    ASSERT_EQ(view.is_filtered(), plain.is_filtered()) << step;
+    listed += found.size();
+  }
+  EXPECT_GT(listed, 300U);
+}
+
+TEST_F(cached_lists, the_catalog_overview_counts_each_instance_by_its_worst_check) {
+  for (int step = 0; step < 500; ++step) {
+    write_at_random();
+    const auto txn = store_.read();
+    m::ServiceHealth all;
+    for (const auto* selection : {"service: 'web'", "service: 'db'"})
+      storage::read_service_health(txn, parse<m::ServiceSelection>(selection), all);
+    std::map<std::string, storage::check_tally> wanted;
+    for (const auto& row : all.instances()) {
+      storage::check_tally checks;
+      for (const auto& check : row.checks())
+        checks.add(check.status());
+      wanted[row.service().service()].add(checks.worst());
+    }
+    m::CatalogOverview found;
+    storage::read_catalog_overview(txn, found);
+    ASSERT_TRUE(std::ranges::equal(found.services(), wanted, [](const auto& row, const auto& each) {
+      const auto& [name, tally] = each;
+      return row.name() == name && row.passing() == tally.passing &&
+             row.warning() == tally.warning && row.critical() == tally.critical;
+    })) << step;
+  }
+}
+
+TEST_F(cached_lists, nodes_are_found_by_meta_values_of_any_length) {
+  for (const int length : {0, 1, 2, 127, 128, 129, 512}) {
+    const auto pair = " node_meta { key: 'r' value: '" + std::string(length, 'v') + "' } }";
+    write("register { address: '10.0.0.1' node: 'n" + std::to_string(length) + "'" + pair);
+    texts found;
+    storage::for_each_node(store_.read(),
+                           parse<m::NodesQuery>("options {" + pair).options().node_meta(),
+                           [&](const m::Node& node) { found.push_back(node.node()); });
+    EXPECT_EQ(found, texts{"n" + std::to_string(length)});
+  }
+}
+
 TEST_F(cached_lists, hold_only_large_lists_that_are_read_again_and_go_when_idle) {
   list_cache cache;
   put_instances(3);
@@ -225,7 +317,8 @@ TEST_F(cached_lists, hold_only_large_lists_that_are_read_again_and_go_when_idle)
 }
 
 TEST_F(cached_lists, that_are_in_use_keep_their_room) {
-  list_cache cache(60'000, 0);
+  cache_budget budget(96'000);
+  list_cache cache(budget, 0);
   write("kv { entry { key: 'b' } }");  // a scan also pays for the row after its last
   for (const std::string key : {"a", "c"})
     write("kv { entry { key: '" + key + "' value: '" + std::string(10'000, 'v') + "' } }");
@@ -266,7 +359,7 @@ TEST_F(cached_lists, leave_large_responses_to_a_worker) {
 }
 
 TEST_F(cached_lists, notice_a_write_that_has_left_the_journal) {
-  list_cache cache(m::limits::list_cache_bytes_max, 0);
+  list_cache cache(process_cache_budget, 0);
   const auto list = parse<m::KvList>("prefix: 'a' options { min_index: 1 }");
   write("kv { entry { key: 'a1' } }");
   EXPECT_EQ(evaluate(store_.read(), list, &cache).shared.size(), 1U);
@@ -305,7 +398,7 @@ TEST_F(cached_lists, keep_nothing_of_a_failed_read) {
 }
 
 TEST_F(cached_lists, serve_several_threads_during_writes) {
-  list_cache cache(m::limits::list_cache_bytes_max, 0);
+  list_cache cache(process_cache_budget, 0);
   std::atomic<int> reads = 0;
   const auto read = [&] {
     while (++reads < 1000)

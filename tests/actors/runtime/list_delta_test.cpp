@@ -88,6 +88,7 @@ class list_deltas : public ::testing::Test {
 
 TEST_F(list_deltas, rebuild_the_list_from_any_earlier_version) {
   write();
+  const auto before = received_lists_account().bytes();
   std::vector<received_list_ptr> held(4, received());
   int deltas = 0;
   for (int step = 0; step < 200; ++step) {
@@ -105,9 +106,20 @@ TEST_F(list_deltas, rebuild_the_list_from_any_earlier_version) {
         << step;
   }
   EXPECT_GT(deltas, 150);
-  const auto counted = received_lists_bytes() - held.back()->bytes;
-  held.pop_back();
-  EXPECT_EQ(received_lists_bytes(), counted);
+  held.clear();
+  EXPECT_EQ(received_lists_account().bytes(), before);
+}
+
+TEST_F(list_deltas, unrelated_lists_share_equal_rows_and_count_them_once) {
+  write();
+  const auto first = received();
+  const auto counted = received_lists_account().bytes();
+  EXPECT_GE(counted, first->bytes);
+  change_a_row();
+  const auto second = received();
+  EXPECT_TRUE(is_current(*second));
+  EXPECT_EQ(first->rows.rows.at(6), second->rows.rows.at(6));
+  EXPECT_LT(received_lists_account().bytes() - counted, first->bytes / 10);
 }
 
 TEST_F(list_deltas, never_make_a_wrong_list_when_corrupt) {

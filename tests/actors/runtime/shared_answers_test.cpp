@@ -29,7 +29,8 @@ class shared_answers_test : public ::testing::Test {
   void let_time_pass() { shared_.sweep(now_ += messages::limits::shared_answer_unused_min); }
 
   static constexpr std::size_t bytes_max = 12'000;
-  shared_answers shared_{bytes_max};
+  cache_budget budget_{2 * bytes_max};  // half is reserved for other kinds
+  shared_answers shared_{budget_};
   shared_answers::time_point now_;
 };
 
@@ -90,6 +91,15 @@ TEST_F(shared_answers_test, what_nobody_asks_any_more_is_forgotten) {
   let_time_pass();
   EXPECT_EQ(shared_.find("waited for"), nullptr);
   EXPECT_EQ(shared_.bytes(), 0U);
+}
+
+TEST_F(shared_answers_test, a_sweep_returns_what_another_thread_has_claimed) {
+  answer("a", 10'500);
+  cache_account other(cache_kind::responses, budget_);
+  other.set(other.bytes_max());
+  EXPECT_GT(budget_.used(cache_kind::responses), bytes_max);
+  let_time_pass();
+  EXPECT_LE(budget_.used(cache_kind::responses), bytes_max);
 }
 
 TEST(shared_questions, are_bounded_in_number_too) {

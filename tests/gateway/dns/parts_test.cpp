@@ -56,11 +56,13 @@ TEST(kept_findings, of_small_services_are_compared_too_but_displace_no_large_one
 }
 
 TEST(kept_findings, take_no_more_than_their_limits) {
-  kept_findings kept;
+  constexpr std::size_t instances_max = 65'536;
+  actors::cache_budget budget(2 * instances_max * kept_findings::bytes_per_instance);
+  kept_findings kept(budget);
   for (std::size_t i = 0; i < limits::dns_rows_kept_max + 10; ++i)
     kept.keep(std::to_string(i), rows(1), start);
   EXPECT_EQ(kept.size(), limits::dns_rows_kept_max);
-  kept.keep("later", rows(limits::dns_rows_instances_max), start + 1s);
+  kept.keep("later", rows(instances_max), start + 1s);
   EXPECT_EQ(kept.size(), 1U);
   kept.keep("one more", rows(1), start + 1s);
   EXPECT_EQ(kept.find("one more", start + 1s), nullptr);

@@ -380,7 +380,8 @@ TEST_F(request_cache, keeps_within_its_bytes) {
   ask(request_for("huge"));
   answer(next_fetch(), "huge", 5, 5000);
   EXPECT_EQ(outcome(), "huge miss");
-  EXPECT_EQ(core_->bytes(), 0u);
+  EXPECT_EQ(core_->entries(), 1u);
+  EXPECT_EQ(ask(request_for("b")), "b hit 0s");
 }
 
 TEST_F(request_cache, bounds_who_waits) {
