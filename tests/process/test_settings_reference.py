@@ -54,7 +54,7 @@ def test_the_reported_numbers_are_those_that_were_set():
     wanted |= {"performance.raft_multiplier": 7, "snapshots.interval": "3s", "snapshots.path": "saved", "server": True}
     wanted |= dict.fromkeys(("acl.token_ttl", "acl.policy_ttl", "acl.role_ttl"), "9s")
     wanted |= {"performance.grpc_keepalive_interval": "4s", "performance.grpc_keepalive_timeout": "5s"}
-    wanted |= {"exclusion_probe_interval": "1s", "exclusion_timeout": "6s"}
+    wanted |= {"exclusion_probe_interval": "1s", "exclusion_timeout": "6s", "performance.io_threads": 3}
     wanted |= {"tls.grpc.cert_file": "/absent.pem", "tls.grpc.key_file": "/absent.pem"}  # or the port stays closed
     for pool, base in (("gossip_lan", 5), ("gossip_wan", 8)):
         wanted |= {f"{pool}.gossip_nodes": base, f"{pool}.retransmit_mult": base + 1, f"{pool}.probe_timeout": f"{base}ms"}
