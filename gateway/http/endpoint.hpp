@@ -100,6 +100,8 @@ inline void reserve_for_rows(std::string& body, std::size_t done, std::size_t al
   constexpr std::size_t growth_max = 16;
   if (done >= growth_max && done < all && (body.capacity() - body.size()) * done < 2 * body.size())
     body.reserve(body.size() / done * std::min(all + all / 8, growth_max * done));
+  else if (done > growth_max && done == all && body.capacity() > 3 * body.size())
+    body.shrink_to_fit();  // its first rows were the large ones
 }
 
 // The rows as a JSON array.
