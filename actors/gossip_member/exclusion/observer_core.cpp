@@ -110,7 +110,11 @@ std::optional<observer_report> observer_core::take_report(time_point now) {
   }
   if (unresponsive == reported_.unresponsive && now < next_report_)
     return std::nullopt;
-  next_report_ = unresponsive.empty() ? time_point::max() : now + report_interval;
+  // A new leader adopts the exclusions, so a withdrawal has to outlast an election.
+  if (!reported_.unresponsive.empty())
+    repeat_until_ = now + report_lifetime;
+  next_report_ =
+      unresponsive.empty() && now >= repeat_until_ ? time_point::max() : now + report_interval;
   reported_ = {reported_.sequence + 1, std::move(unresponsive)};
   return reported_;
 }

@@ -62,6 +62,7 @@ class observer_core {
   time_point last_good_round_ = time_point::min();
   observer_report reported_;
   time_point next_report_ = time_point::max();
+  time_point repeat_until_{};
   time_point next_timeout_ = time_point::max();
 };
 

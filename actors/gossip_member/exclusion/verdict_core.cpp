@@ -112,6 +112,21 @@ std::size_t verdict_core::trusted_reports(ring_position node) const {
       }));
 }
 
+// Most of its observers have reported to this leader, and none names it.
+bool verdict_core::is_withdrawn(ring_position node) const {
+  const auto& witnesses = verdicts_.at(node).witnesses;
+  std::size_t heard = 0;
+  for (const auto each : witnesses) {
+    const auto found = reports_.find(each);
+    if (found == reports_.end())
+      continue;
+    if (std::ranges::binary_search(found->second.report.unresponsive, node))
+      return false;
+    ++heard;
+  }
+  return 2 * heard > witnesses.size();
+}
+
 // All reports of one event arrive within a probe interval. Waiting for them makes a rack one
 // change, and lets an observer withdraw a report that was stuck behind a partition.
 std::vector<verdict> verdict_core::add_verdicts(time_point now) {
@@ -148,6 +163,8 @@ std::vector<std::string> verdict_core::end_verdicts(time_point now) {
     const auto reports = trusted_reports(node);
     current.reports = std::max(current.reports, reports);
     if (reports >= reports_min && (2 * reports > current.reports || has_quorum(node)))
+      current.confirmed = now;
+    if (current.confirmed > now && is_withdrawn(node))  // an adopted verdict
       current.confirmed = now;
     if (now <= current.confirmed + current.hold) {
       ++each;

@@ -66,6 +66,7 @@ class verdict_core {
   void find_suspects(time_point now);
   bool is_silent(ring_position node) const;
   bool has_quorum(ring_position node) const;
+  bool is_withdrawn(ring_position node) const;
   std::size_t trusted_reports(ring_position node) const;
   std::vector<verdict> add_verdicts(time_point now);
   std::vector<std::string> end_verdicts(time_point now);

@@ -58,7 +58,7 @@ class observer : public ::testing::Test {
   std::vector<positions> reports_;
 };
 
-TEST_F(observer, reports_after_the_timeout_repeats_and_withdraws_once) {
+TEST_F(observer, reports_after_the_timeout_repeats_and_withdraws_for_a_while) {
   silent_ = {2};
   run(750ms);
   EXPECT_TRUE(reports_.empty());
@@ -67,7 +67,7 @@ TEST_F(observer, reports_after_the_timeout_repeats_and_withdraws_once) {
   run(1s);
   silent_ = {};
   run(10s);
-  EXPECT_EQ(reports_, (std::vector<positions>{{2}, {2}, {}}));
+  EXPECT_EQ(reports_, (std::vector<positions>{{2}, {2}, {}, {}, {}, {}, {}}));
 }
 
 TEST_F(observer, counts_only_responses_within_the_timeout) {

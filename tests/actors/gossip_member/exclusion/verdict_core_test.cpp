@@ -121,6 +121,20 @@ TEST_F(verdicts, hold_a_flapping_node_longer_each_time_and_then_forget) {
   flap(0s);
 }
 
+TEST_F(verdicts, of_the_previous_leader_end_once_most_observers_have_withdrawn) {
+  core_.adopt(names_[10], now_);
+  report({4, 5, 6}, {});
+  after(25ms);
+  EXPECT_EQ(after(25ms), numbers{10});
+  report({7}, {});
+  report({8}, {10});
+  after(25ms);
+  EXPECT_EQ(after(25ms), numbers{10});
+  report({8}, {});
+  after(25ms);
+  EXPECT_EQ(after(25ms), numbers{});
+}
+
 TEST_F(verdicts, of_the_previous_leader_need_confirmation) {
   core_.adopt(names_[10], now_);
   core_.adopt(names_[19], now_);
