@@ -53,6 +53,9 @@ def test_a_troupe_snapshot_does_not_reach_the_servers(clusters, tmp_path):
     file.write_bytes(clusters(binary=BINARY, acl=False).api("GET", "snapshot"))
     assert REFUSAL in ask(host, "PUT", "/v1/snapshot", ROOT, file.read_bytes()).text
     assert REFUSAL in host.cli(BINARY, "snapshot", "restore", file).stderr
+    for body in (file.read_bytes(), b"damaged"):
+        assert "No path to datacenter" in ask(host, "PUT", "/v1/snapshot?dc=nope", ROOT, body).text
+    assert REFUSAL in ask(host, "PUT", "/v1/snapshot?dc=dc1", ROOT, file.read_bytes()).text
 
 
 def test_cached_results_follow_rebuilt_servers(clusters):

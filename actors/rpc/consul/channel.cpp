@@ -1,7 +1,6 @@
 #include "actors/rpc/consul/channel.hpp"
 
 #include <algorithm>
-#include <atomic>
 #include <map>
 #include <utility>
 #include <vector>
@@ -20,10 +19,8 @@
 #include "actors/runtime/isolation.hpp"
 #include "actors/runtime/outside.hpp"
 #include "actors/runtime/query_time.hpp"
-#include "actors/runtime/seen_state.hpp"
 #include "actors/telemetry/log.hpp"
 #include "actors/telemetry/log_limit.hpp"
-#include "storage/consul_snapshot/verify.hpp"
 
 namespace troupe::actors::consul {
 
@@ -36,14 +33,6 @@ constexpr auto busy_ping_interval = 1s;
 constexpr auto quiet_ping_interval = 5s;
 // A larger response is translated on a worker thread, since gossip shares this one.
 constexpr std::size_t inline_response_bytes = std::size_t{1} << 20;
-
-std::atomic<bool> is_certificate_rejected = false;
-
-bool follows_consul(const std::string& datacenter) {
-  return process_seen_state().with_core(datacenter, [](const auto& core) {
-    return core.known().followed.cluster == consul_cluster_id;
-  });
-}
 
 // Without service:read, a query for a service's proxies does not block, and its caller would spin.
 bool lacks_index(const call_result& response) {
@@ -365,8 +354,8 @@ class consul_channel final : public link::link_channel {
 
 class consul_protocol final : public link::foreign_protocol {
  public:
-  consul_protocol(local_agent agent, bool uses_tls)
-      : agent_(std::move(agent)), uses_tls_(uses_tls) {}
+  consul_protocol(local_agent agent, bool uses_tls, handshake_observer on_handshake)
+      : agent_(std::move(agent)), uses_tls_(uses_tls), on_handshake_(std::move(on_handshake)) {}
 
   link::link_core_options timing(link::link_core_options usual) const override {
     usual.ping_interval = busy_ping_interval;
@@ -377,9 +366,9 @@ class consul_protocol final : public link::foreign_protocol {
   void dial(io_thread& home, const link::dial_plan& plan,
             std::function<void(m::result<link::connected>)> done) const override {
     consul::dial(home.context(), plan, connection_type::yamux, uses_tls_,
-                 [done = std::move(done)](m::result<link::connected> made) {
+                 [done = std::move(done), report = on_handshake_](m::result<link::connected> made) {
                    if (made || link::is_handshake_rejection(made.error()))
-                     is_certificate_rejected = !made;
+                     report(made.has_value());
                    done(std::move(made));
                  });
   }
@@ -403,44 +392,15 @@ class consul_protocol final : public link::foreign_protocol {
  private:
   local_agent agent_;
   bool uses_tls_;
+  handshake_observer on_handshake_;
 };
 
 }  // namespace
 
-std::shared_ptr<const link::foreign_protocol> make_protocol(local_agent agent, bool uses_tls) {
+std::shared_ptr<const link::foreign_protocol> make_protocol(local_agent agent, bool uses_tls,
+                                                            handshake_observer on_handshake) {
   agent.token_ttl = std::max<std::chrono::milliseconds>(agent.token_ttl, 1s);
-  return std::make_shared<consul_protocol>(std::move(agent), uses_tls);
-}
-
-bool take_certificate_rejection() {
-  return is_certificate_rejected.exchange(false);
-}
-
-m::result<void> check_storable(const std::string& datacenter, const Message& row) {
-  if (!follows_consul(datacenter))
-    return {};
-  const auto encoded = consul_requests().encode(row);
-  return encoded ? m::result<void>() : encoded.error();
-}
-
-std::optional<m::result<void>> upload_snapshot(link::peer_link_needs link,
-                                               const link::link_directory& servers,
-                                               const m::RestoreArchive& request) {
-  std::optional<m::result<void>> outcome;
-
-  for (const auto all = servers.all(); const auto& [id, known] : *all) {
-    if (!follows_consul(link.own.datacenter()) || !known.server.runs_consul())
-      continue;
-    // Its checksums would pass, and a server that cannot apply a snapshot panics.
-    if (const auto facts = storage::consul::verify_any_archive(request.path());
-        !facts || !facts->format().empty())
-      return facts ? unsupported("a troupe snapshot") : facts.error();
-    link.server = known.server;
-    outcome = restore_snapshot({link.plan(), link.options.stream_to != nullptr}, request);
-    if (*outcome || outcome->error().code != m::errc::not_sent)
-      break;
-  }
-  return outcome;
+  return std::make_shared<consul_protocol>(std::move(agent), uses_tls, std::move(on_handshake));
 }
 
 }  // namespace troupe::actors::consul

@@ -1,7 +1,6 @@
 // A node's own certificate while it runs, and what a server tells those who come for one.
 #include <algorithm>
 
-#include "actors/rpc/consul/channel.hpp"
 #include "actors/runtime/outside.hpp"
 #include "actors/telemetry/log.hpp"
 #include "deploy/agent/cloud_join/cloud_entry.hpp"
@@ -129,8 +128,8 @@ bool renew_without_leader(const agent_config& config, const storage::state_machi
 // Consul's agent requests a certificate at each start. This one keeps it, to start during an
 // outage, so it may have one of a CA that the servers no longer trust. Returns whether there is a
 // new one.
-bool enroll_again(const agent_config& config) {
-  if (config.enrollment.by_token || !actors::consul::take_certificate_rejection())
+bool enroll_again(const agent_config& config, std::atomic<bool>& is_rejected) {
+  if (config.enrollment.by_token || !is_rejected.exchange(false))
     return false;
   const auto enrolled = enroll_once(config, [](std::chrono::milliseconds) { return true; });
   if (!enrolled)
@@ -145,7 +144,7 @@ void node_security::keep(const m::OwnCredentials& credentials, const agent_confi
   const bool keeps_ca = config.server && config.enrollment.wanted && !config.dev;
   if (credentials.renewal_failed()) {
     if (keeps_ca ? !renew_without_leader(config, *data.storage.machine)
-                 : !restore_previous_certificate(config) && !enroll_again(current))
+                 : !restore_previous_certificate(config) && !enroll_again(current, *is_rejected_by_consul))
       return;
   } else {
     const auto stored = keeps_ca ? stored_ca(*data.storage.machine) : std::optional<m::CaRootSet>();

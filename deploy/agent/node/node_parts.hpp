@@ -2,6 +2,7 @@
 // a later one. For the sources of node only.
 #pragma once
 
+#include <atomic>
 #include <functional>
 #include <memory>
 #include <optional>
@@ -133,6 +134,8 @@ struct node_security {
   std::shared_ptr<actors::tokens::state_access> state_access = {};  // the same, of a server
   actors::access_rules registry_access = {};  // a client agent's; see told_access::for_registry
   std::shared_ptr<actors::primary_tokens> primary_tokens = {};  // of a secondary's server
+  // Whether the last TLS handshake with a Consul server has failed.
+  std::shared_ptr<std::atomic<bool>> is_rejected_by_consul = std::make_shared<std::atomic<bool>>();
 
   messages::result<void> load_tls(const agent_config& from) const;
   messages::result<void> start_access();

@@ -208,8 +208,9 @@ result<void> rpc_actors::start_links() {
     needs.options.admit_consul = [this](const actors::net::peer_identity& peer) {
       return admit_consul_server(config, *view.datacenters->load(), peer);
     };
-  needs.options.consul =
-      actors::consul::make_protocol(consul_client_of(config), needs.options.stream_to != nullptr);
+  needs.options.consul = actors::consul::make_protocol(
+      consul_client_of(config), needs.options.stream_to != nullptr,
+      [rejected = security.is_rejected_by_consul](bool is_accepted) { *rejected = !is_accepted; });
   auto opened =
       actors::link::spawn_peer_links(*host.system, *host.control_thread, std::move(needs));
   if (!opened)

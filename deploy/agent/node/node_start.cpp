@@ -14,7 +14,7 @@
 #include "actors/gossip_member/coordinates/coordinate_sender_actor.hpp"
 #include "actors/gossip_member/events/event_actor.hpp"
 #include "actors/gossip_member/pools/pool_operator_actor.hpp"
-#include "actors/rpc/consul/channel.hpp"
+#include "actors/rpc/consul/unrouted.hpp"
 #include "actors/runtime/errors.hpp"
 #include "actors/runtime/limits_mode.hpp"
 #include "actors/runtime/outside.hpp"
