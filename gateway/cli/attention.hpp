@@ -32,6 +32,12 @@ enum class end_of_wait : std::uint8_t { ready, called, too_late };
 // Waits for these events of poll(). Without a descriptor, -1, it is a pause.
 end_of_wait wait_for(int descriptor, short events, attention& minding);
 
+inline void pause_for(std::chrono::nanoseconds time) {
+  attention until;
+  until.wait_at_most(time);
+  wait_for(-1, 0, until);
+}
+
 struct caught_signal {
   int number = 0;
   bool is_from_keyboard = false;  // Ctrl-C or Ctrl-\, which the whole foreground group receives

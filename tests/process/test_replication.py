@@ -2,12 +2,13 @@
 
 import base64
 import signal
+import subprocess
 
 import pytest
 
 from support import runbook
 from support.access import ROOT, ask, made, run
-from support.agent import has_logged, wait_for
+from support.agent import BINARY, has_logged, wait_for
 from support.replication import METRICS, gauge, keys, rebuild, replicators, wait_for_state
 from support.sanitizers import LONG_DEADLINE
 from support.sites import site, wan_address
@@ -139,6 +140,26 @@ def test_a_rebuilt_source_cannot_push_its_emptiness(agents):
     assert keys(destination, "config/") == ["config/a"]
     assert run(source, resume.removeprefix("troupe "), "-force").returncode == 0
     wait_for(lambda: not keys(destination, "config/"), seconds=20, what="the accepted removal")
+
+
+def test_resume_waits_until_every_replicator_has_compared_both_sides(agents):
+    primary = site(agents, "dc1").server(config={"connect": {"enabled": False}})
+    secondary = secondary_of(agents, primary, replicate=PULL, connect={"enabled": False})
+    wait_for_state(secondary, "ok")
+    assert 'no replicator from "dc1" is stopped' in run(secondary, "operator replication resume", "-source=dc1").stderr
+
+    primary.pause()  # the replicators still say ok
+    command = [BINARY, "operator", "replication", "resume", f"-http-addr=127.0.0.1:{secondary.port}", "-source=dc1", "-timeout=2m"]
+    with subprocess.Popen(command, stdout=subprocess.PIPE, stderr=subprocess.PIPE, text=True) as resume:
+        assert resume.stderr.readline().startswith("Waiting")
+        primary.kill()
+        wait_for_state(secondary, "failing")
+        assert "kv config/ fails: " in run(secondary, "operator replication resume", "-source=dc1", "-timeout=1ms").stderr
+        rebuild(primary)
+        wait_for(lambda: run(primary, "join", "-wan", wan_address(secondary)).returncode == 0, what="the join")
+        assert "resumes with cluster" in resume.stdout.read() and resume.wait() == 0, resume.stderr.read()
+    put_keys(primary, ["config/new"])
+    wait_for(lambda: keys(secondary, "config/") == ["config/new"], seconds=30, what="the replica")
 
 
 def test_bad_input_is_refused(agents):

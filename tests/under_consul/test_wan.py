@@ -138,9 +138,10 @@ def test_datacenters_move_one_at_a_time_and_back(clusters, tmp_path):
 
     for is_on_troupe in (True, False):
         switch_servers(dc1)
-        wait_for_routes(dc1, dc2)
-        eventually(lambda: "replication resume -source=dc1" in dc2.servers[0].cli(BINARY, "migrate", "check").stdout, "the next step")
+        if is_on_troupe:  # on the way back, the command runs at once, as the guide says
+            eventually(lambda: "replication resume -source=dc1" in dc2.servers[0].cli(BINARY, "migrate", "check").stdout, "the next step")
         run_on(dc2, dc2.servers[0], *guide("Several datacenters"))
+        wait_for_routes(dc1, dc2)
         assert_federated()
         assert ("dc1 back first" in dc2.servers[0].cli(BINARY, "migrate", "check", "-consul-version=1.14").stdout) == is_on_troupe
     switch_servers(dc2)

@@ -31,12 +31,6 @@ using messages::errc;
 using messages::failure;
 using messages::result;
 
-void pause_polling(std::chrono::milliseconds time) {
-  cli::attention until;
-  until.wait_at_most(time);
-  cli::wait_for(-1, 0, until);
-}
-
 // Only a refused connection shows that a server has stopped: a silent one may be cut off.
 result<bool> is_listening(const std::string& name, const std::string& address) {
   namespace asio = boost::asio;
@@ -197,7 +191,7 @@ class final_save {
          actors::steady_now() < deadline;) {
       if (const auto done = is_done(); !done || *done)
         return done ? result<void>() : done.error();
-      pause_polling(std::chrono::milliseconds{50});
+      cli::pause_for(std::chrono::milliseconds{50});
     }
     return failure{errc::timed_out,
                    "the server " + last_requested_ + " has not stopped within -timeout"};
@@ -331,7 +325,7 @@ class final_save {
       const auto saved = try_snapshot();
       const auto committed = raft_number("commit_index");
       // With steady writers, this fails before the server is stopped.
-      pause_polling(std::chrono::milliseconds{500});
+      cli::pause_for(std::chrono::milliseconds{500});
       version = log_version(log);
       // It also waits for an append that is under way.
       if (const auto confirmed = saved ? confirm_leadership() : saved.error(); !confirmed)

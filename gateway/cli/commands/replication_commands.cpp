@@ -1,4 +1,6 @@
 // operator replication: the status of a datacenter's replicators, and resuming stopped ones.
+#include <algorithm>
+#include <chrono>
 #include <map>
 #include <string>
 #include <vector>
@@ -6,6 +8,7 @@
 #include <fmt/format.h>
 
 #include "gateway/cli/api_client.hpp"
+#include "gateway/cli/attention.hpp"
 #include "gateway/cli/command_context.hpp"
 #include "gateway/cli/json_text.hpp"
 #include "gateway/cli/output_format.hpp"
@@ -115,31 +118,73 @@ int accept_source(const api_client& client, const std::string& source,
   return 0;
 }
 
+// Each replicator notices a new cluster on its own, and then compares both sides. It stays "ok"
+// while its request waits for the source, so that counts only with a success since `first`.
+bool have_replicators_decided(const object_list& first, const object_list& rows,
+                              bool needs_removals) {
+  if (std::ranges::any_of(rows, [](const auto& row) { return text_at(row, "State") == "stopped"; }))
+    return !needs_removals || std::ranges::all_of(rows, [](const auto& row) {
+      return row.contains("PendingRemovals");
+    });
+  return std::ranges::equal(first, rows, [](const auto& before, const auto& row) {
+    return text_at(row, "State") == "ok" &&
+           text_at(row, "LastSuccess") != text_at(before, "LastSuccess");
+  });
+}
+
+// After `timeout`, returns them as they are.
+messages::result<object_list> await_replicators(const command_context& ctx,
+                                                const std::string& source, bool needs_removals,
+                                                std::chrono::nanoseconds timeout) {
+  const auto deadline = attention::clock::now() + timeout;
+  object_list first;
+  for (bool is_first = true;; is_first = false) {
+    auto response = ctx.client.expect<object_list>("GET", replication_path);
+    if (!response)
+      return response.error();
+    auto& rows = response->value;
+    std::erase_if(rows, [&](const auto& row) { return text_at(row, "Source") != source; });
+    if (is_first)
+      first = rows;
+    if (have_replicators_decided(first, rows, needs_removals) ||
+        attention::clock::now() >= deadline)
+      return std::move(rows);
+    if (is_first)
+      ctx.err(fmt::format("Waiting for the replicators to compare with {}...\n", source));
+    pause_for(std::chrono::milliseconds{200});
+  }
+}
+
 int resume_replication(command_context& ctx) {
   std::string source;
   bool force = false;
+  std::chrono::nanoseconds timeout = std::chrono::seconds{30};
   ctx.flags.add("source", &source, "The datacenter that was rebuilt. Required.")
-      .add("force", &force, "Resume even if that removes data or changes the trust domain.");
+      .add("force", &force, "Resume even if that removes data or changes the trust domain.")
+      .add("timeout", &timeout, "Time to wait for the replicators to compare both sides.");
   if (const auto done = ctx.parse())
     return *done;
   if (source.empty() || !ctx.flags.rest().empty())
     return ctx.usage_error("Error: name the rebuilt datacenter with -source");
   source = messages::folded(source);
-  const auto response = ctx.client.expect<object_list>("GET", replication_path);
-  if (!response)
-    return failed_request(ctx, "Error reading the replication status", response.error());
+  const auto rows = await_replicators(ctx, source, !force, timeout);
+  if (!rows)
+    return failed_request(ctx, "Error reading the replication status", rows.error());
   std::map<std::string, std::string> ids;
   std::string losses;
-  for (const auto& row : response->value) {
-    if (text_at(row, "Source") != source)
-      continue;
-    const auto state = text_at(row, "State");
-    if (state == "stopped")
+  std::string failures;
+  for (const auto& row : *rows) {
+    if (text_at(row, "State") == "stopped")
       ids[text_at(row, "Destination")] = text_at(row, "SourceClusterID");
     // One that has not noticed the new cluster yet resumes as well.
     if (const auto loss = loss_on_resume(row); !loss.empty())
       losses += fmt::format("  {}: {}\n", replicator_name(row), loss);
+    if (const auto error = text_at(row, "LastErrorMessage");
+        !row.contains("PendingRemovals") && text_at(row, "State") != "ok" && !error.empty() &&
+        error != text_at(row, "StopReason"))
+      failures += fmt::format("  {} fails: {}\n", replicator_name(row), error);
   }
+  ctx.err(failures);
   if (ids.empty())
     return ctx.fail(fmt::format("Error: no replicator from \"{}\" is stopped", source));
   if (!losses.empty() && !force) {
