@@ -96,6 +96,8 @@ def test_tls_tokens_and_settings_that_would_fail(dc, tmp_path):
 
     report = check(host, dc.reader, services=[{"name": "zoned", "token": dc.root, "locality": {"region": "r"}}, {"name": "tokenless"}])
     assert topics(report) == {"registrations": {"service zoned"}, "tokens": {"service tokenless"}} and REFUSAL in str(report)
+    failing_over = {"name": "far", "token": dc.root, "meta": {"answered-elsewhere": "dc2"}}
+    assert topics(check(host, dc.reader, services=[failing_over]), "warning")["failover"] == {"service far"}
     (host.data_dir / "services").mkdir(exist_ok=True)
     (host.data_dir / "services/damaged").write_text("{")
     assert set(topics(check(host, dc.reader), "unchecked")) == {"data-dir"}

@@ -7,7 +7,9 @@
 
 #include <fmt/format.h>
 
+#include "actors/agent/registry/consul_files.hpp"
 #include "actors/agent/registry/service_validation.hpp"
+#include "actors/health_prober/check_validation.hpp"
 #include "actors/runtime/own_request.hpp"
 #include "actors/runtime/text_file.hpp"
 #include "deploy/agent/migrate/findings.hpp"
@@ -19,9 +21,9 @@
 #include "messages/config_entry/discovery_chain.pb.h"
 #include "messages/config_entry/service_config.pb.h"
 #include "messages/config_entry/service_config_query.pb.h"
-#include "messages/json/json_codec.hpp"
 #include "messages/mesh/intention.pb.h"
 #include "messages/network/host_port.hpp"
+#include "storage/catalog/tables.hpp"
 
 namespace troupe::agent::migrate {
 
@@ -56,8 +58,8 @@ class host_check {
         check_token({token}, "node", "", fmt::format("acl.tokens.{}", name_of(which)));
     }
     check_configured();
-    check_files("services");
-    check_files("checks");
+    check_files("services", &host_check::check_service_file);
+    check_files("checks", &host_check::check_check_file);
   }
 
  private:
@@ -225,53 +227,52 @@ class host_check {
   }
 
   // Unlike the API, the files have the tokens, and ACLs hide none of them.
-  void check_files(const char* folder) {
+  void check_files(const char* folder, m::result<void> (host_check::*check)(const std::string&)) {
     const auto path = std::filesystem::path(config_.data_dir) / folder;
     std::error_code error;
     for (const auto& file : std::filesystem::directory_iterator(path, error)) {
       if (std::error_code ignored; file.is_directory(ignored) || file.path().has_extension())
         continue;
-      if (const auto checked = check_file(file.path()); !checked)
+      const auto text = actors::read_file(file.path());
+      if (const auto checked = text ? (this->*check)(*text) : text.error(); !checked)
         add_unreadable(file.path().string() + ": " + checked.error().detail);
     }
     if (error && error != std::errc::no_such_file_or_directory)
       add_unreadable(path.string() + ": " + error.message());
   }
 
-  m::result<void> check_file(const std::string& path) {
-    const auto text = actors::read_file(path);
-    const auto fields = text ? cli::parse_object(*text, R"({"Token": ""})") : text.error();
-    if (!fields)
-      return fields.error();
-    // After a trial, a file also has troupe's own keys, in lower case.
-    auto records = *fields;
-    records.erase("service");
-    records.erase("check");
-    m::RegisterRequest rows;
-    if (auto parsed = m::from_json(json::serialize(records), rows, {.ignore_unknown = true});
-        !parsed)
-      return parsed;
-    const auto token = cli::text_at(records, records.contains("Token") ? "Token" : "token");
-    if (rows.has_service())
-      check_registration(rows.service(), token);
-    if (!rows.has_check())
-      return {};
-    const auto& check = rows.check();
-    const auto subject = "check " + check.check_id();
-    check_fields(check, subject);
-    check_health_check(check, found_);
-    check_token(with_fallbacks(token), "node", check.service_id().empty() ? node_ : "", subject);
+  m::result<void> check_service_file(const std::string& text) {
+    const auto file = actors::parse_service_file(text);
+    if (!file)
+      return file.error();
+    check_registration(actors::to_node_service(file->kept.service()), file->kept.token());
     return {};
   }
 
-  void check_fields(const rpc::Message& row, const std::string& subject) {
-    if (const auto encoded = rpc::consul_requests().encode(row); !encoded)
-      add_failure("registrations", encoded.error(), other_host_remedy, subject);
+  m::result<void> check_check_file(const std::string& text) {
+    const auto file = actors::parse_check_file(text);
+    if (!file)
+      return file.error();
+    const auto& definition = file->kept.check();
+    m::HealthCheck check;
+    check.set_node(node_);
+    check.set_check_id(definition.id());
+    check.set_type(std::string(actors::check_type_name(definition)));
+    check_health_check(check, found_);
+    check_token(with_fallbacks(file->kept.token()), "node",
+                definition.service_id().empty() ? node_ : "", "check " + definition.id());
+    return {};
   }
 
   void check_registration(const m::NodeService& service, const std::string& own_token) {
     const auto subject = "service " + service.id();
-    check_fields(service, subject);
+    if (const auto encoded = rpc::consul_requests().encode(service); !encoded)
+      add_failure("registrations", encoded.error(), other_host_remedy, subject);
+    if (service.meta().contains(storage::elsewhere_meta))
+      found_.add({severity::warning, "failover",
+                  "Failover by service meta has no effect until the servers run troupe.",
+                  "Use a prepared query with Failover meanwhile."},
+                 subject);
     if (service.meta().contains("consul-wan-federation"))
       found_.add(
           {severity::blocker, "federation",
