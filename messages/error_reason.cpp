@@ -42,8 +42,13 @@ constexpr auto reason_names = std::to_array<std::string_view>({
     "disk_full",
     "node_conflict",
     "server_silent",
+    "not_tracked",
+    "history_gone",
+    "concurrent_change",
+    "key_locked",
+    "would_empty_prefix",
 });
-static_assert(reason_names[static_cast<std::size_t>(error_reason::server_silent)] ==
+static_assert(reason_names[static_cast<std::size_t>(error_reason::would_empty_prefix)] ==
               reason_names.back());
 
 }  // namespace

@@ -46,6 +46,11 @@ enum class error_reason : std::uint8_t {
   disk_full = 31,
   node_conflict = 32,  // a live member has this agent's node name or ID
   server_silent = 33,  // an RPC connection timed out; the server may only be stalled
+  not_tracked = 34,    // no tracked prefix covers the keys
+  history_gone = 35,   // the index was trimmed, purged or lost in a restore
+  concurrent_change = 36,
+  key_locked = 37,
+  would_empty_prefix = 38,
 };
 
 inline constexpr std::string_view error_reason_header = "X-Troupe-Error-Reason";

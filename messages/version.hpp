@@ -18,7 +18,8 @@ inline constexpr std::string_view troupe_version = "0.13.0";
 //   7: Command.node_trust, cluster_id and state_check; AclTokenSet.rename; whatever else
 //      declares it (storage/*/commands.hpp, tables.hpp, messages/config_entry/kinds/)
 //   8: whatever declares it
-inline constexpr unsigned log_vocabulary = 8;
+//   9: Command.kv_apply, kv_tracking, kv_history_trim and author; the tables of KV history
+inline constexpr unsigned log_vocabulary = 9;
 
 // What clients are told: they choose by it what they may send.
 inline constexpr std::string_view consul_version = "1.22.7";

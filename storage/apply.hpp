@@ -15,6 +15,7 @@
 #include "storage/catalog/catalog_counts.hpp"
 #include "storage/catalog/followed_catalog.hpp"
 #include "storage/change_set.hpp"
+#include "storage/kv_history/pending_change.hpp"
 #include "storage/tables.hpp"
 
 namespace troupe::storage {
@@ -71,6 +72,7 @@ class apply_context {
   void end_entry() { followed_.tell(txn_, counts_, log_index_, changes_); }
 
   catalog_counts& counts() { return counts_; }
+  pending_kv_change& kv_change() { return kv_change_; }
 
   // Rows of index_table; written once a batch, by finish().
   void bump(const std::string& index_name) { indexes_[index_name] = log_index_; }
@@ -79,11 +81,12 @@ class apply_context {
   std::uint64_t access_reduced_at() const { return access_reduced_at_; }
   void drop_index(const std::string& index_name) { indexes_[index_name] = std::nullopt; }
   // Takes over what a part of the batch bumped and counted, which had a context of its own.
-  void absorb(const apply_context& part) {
+  void absorb(apply_context& part) {
     for (const auto& [name, value] : part.indexes_)
       indexes_[name] = value;
     counts_.absorb(part.counts_);
     followed_.absorb(part.followed_);
+    kv_change_.absorb(std::move(part.kv_change_));
   }
   // Another state is in the tables now, whose indexes go up to `restored`. Whoever has seen one of
   // this state or of that one sees only larger ones from here on.
@@ -113,6 +116,7 @@ class apply_context {
   std::uint32_t timeline_numbers_ = 0;  // of the entry at hand
   std::map<std::string, std::optional<std::uint64_t>> indexes_;
   catalog_counts counts_;
+  pending_kv_change kv_change_;
 };
 
 // What a feature declares for each payload of Command, in its commands.hpp. Without it, or without

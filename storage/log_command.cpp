@@ -5,6 +5,7 @@
 
 #include "messages/config_entry/config_entry.pb.h"
 #include "messages/error_reason.hpp"
+#include "messages/kv/kv_history.pb.h"
 #include "messages/readable.hpp"
 #include "messages/unknown_case.hpp"
 #include "messages/version.hpp"
@@ -78,6 +79,12 @@ result<std::string> to_log(const Command& command) {
                    "the leader does not know " + std::string(unknown) + " that it was sent"};
   const auto moved = hidden_from_0_10_0(command);
   return messages::to_readable_bytes(moved ? *moved : command, signature());
+}
+
+void add_author(std::string& data, const messages::WriteAuthor& author) {
+  Command with_author;
+  *with_author.mutable_author() = author;
+  with_author.AppendToString(&data);
 }
 
 result<std::optional<Command>> from_log(const LogEntry& entry) {

@@ -15,6 +15,8 @@ namespace troupe::storage {
 // The data of an entry. Fails with errc::bad_request for what the state machine could not read back
 // or would not know.
 messages::result<std::string> to_log(const messages::Command& command);
+// Adds Command.author to such data.
+void add_author(std::string& data, const messages::WriteAuthor& author);
 
 // What of log_vocabulary every server has to know for it.
 unsigned needed_vocabulary(const messages::Command& command);

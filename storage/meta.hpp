@@ -4,6 +4,7 @@
 #include <cstdint>
 #include <filesystem>
 
+#include "messages/cluster/feature_level.hpp"
 #include "messages/error_reason.hpp"
 #include "storage/log/raft_log.hpp"
 #include "storage/tables.hpp"
@@ -13,9 +14,14 @@ namespace troupe::storage {
 // 2: the second set of tables is in use, which versions before 0.6.0 do not know.
 // 3: other indexes, see state_migration.hpp.
 // 4: as 3, at feature level 8. 0.11.0 would apply later commands differently.
-inline constexpr std::uint64_t state_format = 4;
+// 5: with the tables of KV history, at feature level 9.
+inline constexpr std::uint64_t state_format = 5;
 // A state keeps this format until it needs the next, so that an upgrade can be rolled back.
 inline constexpr std::uint64_t compatible_state_format = 3;
+// Each feature level above the compatible one has a format of its own.
+constexpr std::uint64_t state_format_at(unsigned feature_level) {
+  return compatible_state_format + messages::configuration_format(feature_level);
+}
 
 namespace meta_rows {
 

@@ -19,6 +19,7 @@
 #include "storage/data_dir/checked_file.hpp"
 #include "storage/data_dir/damaged_files.hpp"
 #include "storage/data_dir/disk_reserve.hpp"
+#include "storage/kv_history/record_change.hpp"
 #include "storage/log_command.hpp"
 #include "storage/meta.hpp"
 #include "storage/state_migration.hpp"
@@ -50,10 +51,12 @@ failure unknown_entry(const LogEntry& entry, const std::string& what) {
 }
 
 static_assert(log_entry_format == messages::configuration_format(messages::log_vocabulary));
+static_assert(state_format == state_format_at(messages::log_vocabulary));
 
 void use_feature_level(apply_context& batch, unsigned level) {
-  if (level > messages::compatible_feature_level)
-    batch.txn().put<meta_table>(meta_rows::format, number_key(state_format));
+  if (level > messages::compatible_feature_level &&
+      meta_number(batch.txn(), meta_rows::format) < state_format_at(level))
+    batch.txn().put<meta_table>(meta_rows::format, number_key(state_format_at(level)));
 }
 
 result<CommandResult> apply_configuration(apply_context& batch, const LogEntry& entry) {
@@ -70,6 +73,18 @@ result<CommandResult> apply_configuration(apply_context& batch, const LogEntry& 
   return CommandResult();
 }
 
+CommandResult apply_logged_command(apply_context& batch, messages::Command& command) {
+  // An older leader logs the rows of any snapshot.
+  use_feature_level(batch, needed_vocabulary(command));
+  if (command.has_author()) {
+    batch.kv_change().accessor_id = std::move(*command.mutable_author()->mutable_accessor_id());
+    batch.kv_change().kind = command.author().cause();
+  }
+  auto outcome = apply_command(batch, command);
+  record_kv_change(batch);
+  return outcome;
+}
+
 result<CommandResult> apply_entry(apply_context& batch, const LogEntry& entry, bool is_awaited) {
   if (entry.format() > log_entry_format)
     return unknown_entry(entry, "a format (" + std::to_string(entry.format()) + ")");
@@ -79,9 +94,7 @@ result<CommandResult> apply_entry(apply_context& batch, const LogEntry& entry, b
       auto command = from_log(entry);
       if (!command)
         return command.error();
-      if (*command)  // an older leader logs the rows of any snapshot
-        use_feature_level(batch, needed_vocabulary(**command));
-      return *command ? apply_command(batch, **command)
+      return *command ? apply_logged_command(batch, **command)
                       : refused("failed to decode the command in the Raft log");
     }
     case LogEntry::NOOP:

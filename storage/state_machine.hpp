@@ -28,7 +28,7 @@
 namespace troupe::storage {
 
 // The newest LogEntry.format that this version understands.
-inline constexpr std::uint32_t log_entry_format = 1;
+inline constexpr std::uint32_t log_entry_format = 2;
 
 struct state_machine_options {
   std::size_t map_bytes = messages::limits::state_map_bytes;

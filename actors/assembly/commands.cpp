@@ -17,6 +17,7 @@
 #include "actors/txn/commands.hpp"
 #include "messages/catalog/tag_limit.hpp"
 #include "messages/command_visitor.hpp"
+#include "messages/kv/kv_change.hpp"
 #include "messages/limit_reached.hpp"
 #include "messages/limits.hpp"
 #include "messages/limits/http.hpp"
@@ -126,6 +127,22 @@ m::result<void> check_registered_tags(const m::Propose& request) {
       (command.has_register_() ? command.register_() : command.newer_register()).service());
 }
 
+// Ending a session or removing a node may delete keys too.
+bool has_kv_author(const m::Command& command) {
+  return command.has_kv() || command.has_txn() || command.has_newer_txn() ||
+         command.has_kv_apply() || command.has_kv_tracking() || command.has_session_destroy() ||
+         command.has_deregister() || command.restore().has_finish();
+}
+
+// Only this server says who has written. A server itself writes keys only to replicate them.
+void reset_author(m::Propose& request) {
+  request.clear_author();
+  request.mutable_command()->clear_author();
+  const auto& context = request.context();
+  if (request.command().has_kv() && (context.this_node() || context.other_node().server()))
+    request.mutable_author()->set_cause(std::string(m::kv_change_kinds::replication));
+}
+
 }  // namespace
 
 // Another node could only say that it is malformed.
@@ -141,6 +158,7 @@ messages::result<void> rule<m::Propose>::check_encodable(const m::Propose& reque
 
 early_response<m::CommandResult> rule<m::Propose>::settle(m::Propose& request,
                                                           const router::settling& here) {
+  reset_author(request);
   if (auto fits = check_fits_log_entry(request.command()); !fits)
     return fits.error();
   if (auto valid = validate_write(*request.mutable_command(), here); !valid)
@@ -167,6 +185,11 @@ early_response<m::CommandResult> rule<m::Propose>::refuse(const m::Propose& requ
                       else
                         return std::nullopt;
                     });
+}
+
+void rule<m::Propose>::on_authorized(m::Propose& request, const caller& who) {
+  if (!who.accessor.empty() && has_kv_author(request.command()))
+    request.mutable_author()->set_accessor_id(who.accessor);
 }
 
 bool rule<m::Propose>::route(m::Propose& request, router::router_state& router) {

@@ -37,6 +37,10 @@ bool reads_entry(const caller& who, const m::TimelineEntry& entry) {
     return who.may.allow(resource::operator_, {}, access::read);
   if (entry.kind() == kinds::peering)
     return who.may.allow(resource::peering, {}, access::read);
+  if (entry.kind() == kinds::kv)  // its text counts all keys of a folder
+    return entry.name().empty() || entry.name().ends_with('/')
+               ? who.may.allow_under(resource::key, entry.name(), access::read)
+               : may_read(who, resource::key, entry.name());
   if (entry.kind() == kinds::session)
     return may_read(who, resource::session, entry.node());
   return may_read(who, resource::node, entry.node()) &&

@@ -32,4 +32,10 @@ bool leave_visible(const caller& who, m::KvNews& answer) {
   return entries || removals;
 }
 
+bool leave_visible(const caller& who, m::KvTrackings& response) {
+  return reads::keep_if(*response.mutable_trackings(), [&](const auto& row) {
+    return may_read(who, resource::key, row.prefix());
+  });
+}
+
 }  // namespace troupe::actors

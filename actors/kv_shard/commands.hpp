@@ -18,4 +18,21 @@ struct command_rule<m::KvWrite> {
 template <>
 struct command_rule<m::ReapTombstones> : for_servers_only {};
 
+template <>
+struct command_rule<m::KvApply> {
+  static m::result<void> validate(m::KvApply& command, const router::settling& here);
+  static m::result<void> permit(const m::KvApply& command, const m::RequestContext& context,
+                                const asking& who);
+};
+
+template <>
+struct command_rule<m::KvTrackingWrite> {
+  static m::result<void> validate(m::KvTrackingWrite& command, const router::settling& here);
+  static m::result<void> permit(const m::KvTrackingWrite& command, const m::RequestContext& context,
+                                const asking& who);
+};
+
+template <>
+struct command_rule<m::KvHistoryTrim> : for_servers_only {};
+
 }  // namespace troupe::actors

@@ -17,10 +17,12 @@
 #include "actors/runtime/state_changes.hpp"
 #include "actors/telemetry/log.hpp"
 #include "messages/command.pb.h"
+#include "messages/kv/kv_change.hpp"
 #include "messages/limits/kv.hpp"
 #include "storage/change_set.hpp"
 #include "storage/kv/read_kv.hpp"
 #include "storage/kv/tables.hpp"
+#include "storage/kv_history/tracking_rows.hpp"
 #include "storage/lmdb/checked_read.hpp"
 
 namespace troupe::actors::expiry {
@@ -86,7 +88,9 @@ class key_expirer_state {
   void look() {
     const auto unix_now = needs_.unix_now_ns();
     storage::ended_keys ended;
+    std::int64_t trim_at = 0;
     auto found = storage::checked_read(*needs_.state, [&](const auto& txn) {
+      trim_at = storage::next_history_trim(txn);
       return storage::read_ended_keys(txn, unix_now, m::limits::key_ends_at_once);
     });
     if (found) {
@@ -95,20 +99,36 @@ class key_expirer_state {
       log::error("kv: failed to read expired keys: {}", found.error().detail);
       ended.next = unix_now + nanoseconds(m::limits::key_end_retry_max).count();
     }
-    core_.found(ended.keys.size(),
+    const bool trims = found && trim_at != 0 && trim_at <= unix_now;
+    if (trim_at > unix_now && (ended.next == 0 || trim_at < ended.next))
+      ended.next = trim_at;
+    core_.found(ended.keys.size() + (trims ? 1 : 0),
                 ended.next == 0 ? std::nullopt : std::optional(nanoseconds(ended.next - unix_now)),
                 now());
     for (auto& each : ended.keys)
       remove(std::move(each));
+    if (trims)
+      trim_history();
   }
 
-  // Answers to what an earlier leadership asked no longer count.
+  void trim_history() {
+    auto proposal = as_this_node<m::Propose>();
+    proposal.mutable_command()->mutable_kv_history_trim();
+    propose(std::move(proposal));
+  }
+
   void remove(storage::ended_key ended) {
     auto proposal = as_this_node<m::Propose>();
     auto& write = *proposal.mutable_command()->mutable_kv();
     write.set_verb(m::KvWrite::DELETE_CAS);
     write.mutable_entry()->set_key(std::move(ended.key));
     write.mutable_entry()->set_modify_index(ended.modify_index);
+    proposal.mutable_author()->set_cause(std::string(m::kv_change_kinds::expiry));
+    propose(std::move(proposal));
+  }
+
+  // Answers to what an earlier leadership asked no longer count.
+  void propose(m::Propose proposal) {
     self_->request(needs_.raft_peer, needs_.hold_timeout + answer_margin, std::move(proposal))
         .then(
             [this, asked_in = term_](const m::CommandResult&) {

@@ -3,6 +3,7 @@
 
 #include "actors/rpc/request_rule.hpp"
 #include "messages/kv/kv.pb.h"
+#include "messages/kv/kv_history.pb.h"
 
 namespace troupe::actors {
 
@@ -48,13 +49,46 @@ struct rule<m::KvNewsQuery> : answered<m::KvNews, answerer::kv_shard> {
   static bool varies_by_caller(const m::KvNewsQuery& request) { return !request.is_one_key(); }
 };
 
+// A dry run is refused whenever the write would be.
+template <>
+struct rule<m::KvPlanQuery> : answered<m::KvPlan, answerer::kv_shard> {
+  static early_response<answer> settle(m::KvPlanQuery& request, const router::settling& here);
+  static bool settles_slowly(const m::KvPlanQuery& request);
+  static m::result<void> permit(const m::KvPlanQuery& request, const asking& who);
+};
+
+m::result<void> permit_history_read(const m::KvScope& scope, const asking& who);
+
+struct reads_kv_history {
+  template <class Request>
+  static m::result<void> permit(const Request& request, const asking& who) {
+    return permit_history_read(request.scope(), who);
+  }
+  template <class Request>
+  static bool varies_by_caller(const Request& request) {
+    return request.scope().is_prefix();
+  }
+};
+
+template <>
+struct rule<m::KvHistoryQuery> : answered<m::KvHistory, answerer::kv_shard>, reads_kv_history {};
+template <>
+struct rule<m::KvDiffQuery> : answered<m::KvDiff, answerer::kv_shard>, reads_kv_history {};
+template <>
+struct rule<m::KvValuesQuery> : answered<m::KvValues, answerer::kv_shard>, reads_kv_history {};
+template <>
+struct rule<m::KvTrackingsQuery> : answered<m::KvTrackings, answerer::kv_shard>,
+                                   shows_what_may_be_seen {};
+
 using kv_shard_requests =
-    request_list<m::KvGet, m::KvList, m::KvKeys, m::KvChangesQuery, m::KvNewsQuery>;
+    request_list<m::KvGet, m::KvList, m::KvKeys, m::KvChangesQuery, m::KvNewsQuery, m::KvPlanQuery,
+                 m::KvHistoryQuery, m::KvDiffQuery, m::KvValuesQuery, m::KvTrackingsQuery>;
 
 // ACL filters: see blocking_query/visible.hpp.
 bool leave_visible(const caller& who, m::KvEntries& answer);
 bool leave_visible(const caller& who, m::KvKeyNames& answer);
 bool leave_visible(const caller& who, m::KvChanges& answer);
 bool leave_visible(const caller& who, m::KvNews& answer);
+bool leave_visible(const caller& who, m::KvTrackings& response);
 
 }  // namespace troupe::actors

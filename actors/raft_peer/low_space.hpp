@@ -5,6 +5,7 @@
 
 #include "messages/command.pb.h"
 #include "messages/error_reason.hpp"
+#include "messages/kv/kv_history.pb.h"
 #include "messages/proposal.pb.h"
 
 namespace troupe::actors::raft {
@@ -27,6 +28,8 @@ inline bool may_use_reserve(const messages::Propose& request) {
                                  op.service().verb().starts_with("delete") ||
                                  op.check().verb().starts_with("delete");
       });
+    case Command::kKvTracking:
+      return command.kv_tracking().verb() != messages::KvTrackingWrite::TRACK;
     case Command::kAcl:
       return !command.acl().token_set().create() && !command.acl().policy_set().create() &&
              !command.acl().role_set().create();
@@ -40,11 +43,13 @@ inline bool may_use_reserve(const messages::Propose& request) {
     case Command::kObservedConnectionsClear:
     case Command::kClusterAdopt:
       return true;
+    case Command::kKvApply:
     case Command::kSessionCreate:
     case Command::kCoordinates:
     case Command::kConnectionsObserved:
     case Command::kRestore:
     case Command::kNewerRestore:
+    case Command::kLevel9Restore:
       return false;
     default:
       return is_from_agent;

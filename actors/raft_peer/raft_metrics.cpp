@@ -89,6 +89,7 @@ raft_metrics::raft_metrics(metrics_registry& all)
 sample_metric* raft_metrics::time_of(const messages::Command& command) const {
   switch (command.kind_case()) {
     case kind::kKv:
+    case kind::kKvApply:
       return &kv_;
     case kind::kTxn:
     case kind::kNewerTxn:

@@ -79,6 +79,8 @@ caf::result<m::CommandResult> raft_peer_state::on_propose(const m::Propose& requ
   auto data = storage::to_log(request.command());
   if (!data)
     return to_caf(data.error());
+  if (request.has_author() && core_->configuration().feature_level() >= m::kv_history_feature_level)
+    storage::add_author(*data, request.author());
   auto promise = self_->make_response_promise<m::CommandResult>();
   const auto hold = std::min<std::chrono::nanoseconds>(needs_->hold_timeout,
                                                        patience_passed_on(patience_of(request)));

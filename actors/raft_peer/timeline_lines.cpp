@@ -14,9 +14,10 @@ namespace {
 constexpr std::chrono::nanoseconds late = std::chrono::seconds{10};
 
 // What a check put out may be anything, also what belongs in no log: the address it asked, with a
-// token.
+// token. So may the message of a KV change.
 bool may_be_logged(const messages::TimelineEntry& entry) {
-  return entry.kind() != messages::timeline_kinds::check && !entry.text().empty();
+  namespace kinds = messages::timeline_kinds;
+  return entry.kind() != kinds::check && entry.kind() != kinds::kv && !entry.text().empty();
 }
 
 std::string line_of(const messages::TimelineEntry& entry, std::int64_t unix_now_ns) {

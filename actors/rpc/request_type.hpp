@@ -65,6 +65,7 @@ class request_type {
   virtual outcome settle(message& request, const router::settling& here) const = 0;
   virtual bool is_public(const message& request) const = 0;
   virtual outcome refuse_forbidden(const message& request, const asking& who) const = 0;
+  virtual void on_authorized(message& request, const caller& who) const = 0;
   // False: the router delegates it to its answerer.
   virtual bool route(message& request, router::router_state& router) const = 0;
   virtual m::failure without_handler() const = 0;

@@ -127,6 +127,10 @@ class request_type_of final : public request_type {
   outcome refuse_forbidden(const message& request, const asking& who) const override {
     return erased(router::refuse_forbidden(as(request), who));
   }
+  void on_authorized(message& request, const caller& who) const override {
+    if constexpr (requires { &traits::on_authorized; })
+      traits::on_authorized(as(request), who);
+  }
   bool route(message& request, router::router_state& router) const override {
     if constexpr (requires { &traits::route; }) {
       return traits::route(as(request), router);

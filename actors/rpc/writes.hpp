@@ -29,6 +29,7 @@ struct rule<m::Propose> : answered<m::CommandResult, answerer::log, repeat::only
   static bool settles_slowly(const m::Propose& request);
   static early_response<answer> settle(m::Propose& request, const router::settling& here);
   static early_response<answer> refuse(const m::Propose& request, const asking& who);
+  static void on_authorized(m::Propose& request, const caller& who);
   static bool route(m::Propose& request, router::router_state& router);
 };
 

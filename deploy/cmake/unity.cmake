@@ -8,6 +8,8 @@ troupe_tag_includers(caf caf)
 troupe_tag_includers(command messages/command.proto)
 file(GLOB entry_kinds RELATIVE ${CMAKE_SOURCE_DIR} messages/config_entry/kinds/*.proto)
 troupe_tag_includers(entry ${entry_kinds})
+# A unit of its own: GCC 12 drops a specialization that is defined, and then forward-declared again.
+set_property(GLOBAL APPEND PROPERTY tags_of_messages/proposal.proto proposal)
 
 # Writes the translation unit of the given files, and appends its path to `result`.
 function(troupe_write_unit result name)

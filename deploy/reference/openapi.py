@@ -32,7 +32,7 @@ PRIMITIVES: dict[str, Schema] = {name: {"type": name} for name in ("string", "nu
     "base64": SCALARS["TYPE_BYTES"],
 }
 PARAMETER_USE = re.compile(
-    r'(?:(?:http|request)\.(?:has|value)\(|(?:_name|parse_switch)\(http, |_name_parameter = |each\.name [!=]= )"([\w-]+)"'
+    r'(?:(?:http|request)\.(?:has|value)\(|(?:_name|parse_switch|parse_positive)\(http, |_name_parameter = |each\.name [!=]= )"([\w-]+)"'
 )
 TEXT = {"text/plain": {"schema": {"type": "string"}}}
 BINARY = {"type": "string", "format": "binary"}

@@ -39,6 +39,8 @@ struct command {
 
 // All commands that talk to an agent; `agent` and `validate` come with the agent itself.
 std::vector<command> kv_commands();
+std::vector<command> kv_change_commands();
+std::vector<command> kv_history_commands();
 std::vector<command> catalog_commands();
 std::vector<command> health_commands();
 std::vector<command> services_commands();

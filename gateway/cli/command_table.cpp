@@ -19,6 +19,8 @@ constexpr std::size_t words_max = 3;
 std::vector<command> all_commands(std::vector<command> own) {
   own.push_back(help_command(own));
   for (auto& group : {kv_commands(),
+                      kv_change_commands(),
+                      kv_history_commands(),
                       catalog_commands(),
                       services_commands(),
                       export_commands(),

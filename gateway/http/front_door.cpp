@@ -161,8 +161,12 @@ void show_stray_bytes(api_request& request) {
   };
   if (!names_keys)
     show(request.path);
+  const bool has_key_parameters = request.path.starts_with("/v1/kv-");
   for (auto& [name, value] : request.query) {
-    if (!names_keys || (name != "separator" && name != "after" && name != exact_name_parameter))
+    const bool is_key = names_keys
+                            ? name == "separator" || name == "after" || name == exact_name_parameter
+                            : has_key_parameters && (name == "key" || name == "prefix");
+    if (!is_key)
       show(value);
   }
 }

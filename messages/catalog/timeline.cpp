@@ -29,6 +29,8 @@ std::string subject_of(const TimelineEntry& entry) {
     return "session " + called(entry.session_id(), entry.name()) + on_node;
   if (kind == timeline_kinds::peering)
     return "peering " + entry.name();
+  if (kind == timeline_kinds::kv)
+    return "kv " + (entry.name().empty() ? "/" : entry.name());
   return kind == timeline_kinds::leader ? kind : kind + " " + entry.node();
 }
 

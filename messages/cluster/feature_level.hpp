@@ -13,6 +13,10 @@ namespace troupe::messages {
 // That of 0.11.0. Levels up to it need no finalization: they are used once all servers have them.
 inline constexpr unsigned compatible_feature_level = 7;
 
+// The last one of 0.12.0, and the first with KV history.
+inline constexpr unsigned feature_level_of_0_12_0 = 8;
+inline constexpr unsigned kv_history_feature_level = 9;
+
 // Gossip tags since 0.12.0. Only servers have the second.
 inline constexpr auto troupe_version_tag = "troupe_version";
 inline constexpr auto feature_level_tag = "troupe_level";

@@ -15,6 +15,7 @@
 #include "storage/cluster/history_rows.hpp"
 #include "storage/consul_snapshot/convert.hpp"
 #include "storage/kv/kv_rows.hpp"
+#include "storage/kv_history/record_change.hpp"
 #include "storage/meta.hpp"
 #include "storage/state_migration.hpp"
 
@@ -152,6 +153,7 @@ CommandResult finish_restore(apply_context& batch, const messages::RestoreFinish
     count_catalog(batch.txn());
   note_untracked_writes(batch.txn());
   forget_removals(batch, batch.log_index());
+  record_kv_restore(batch, last.now_ns());
   progress.set_is_done(true);
   write_progress(batch, std::move(progress));
   return done();

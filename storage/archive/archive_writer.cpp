@@ -45,6 +45,8 @@ ArchiveFacts measure(const read_transaction& state, std::int64_t unix_now_ns) {
   facts.set_written_by(std::string(messages::troupe_version));
   std::uint64_t size = archive_words::state_magic.size();
   for (std::size_t slot = meta_table::slot + 1; slot < state_tables.size(); ++slot) {
+    if (is_unused_table(state, slot))
+      continue;
     auto& table = *facts.add_tables();
     table.set_name(state_tables[slot]);
     std::uint64_t rows = 0;
@@ -64,6 +66,8 @@ ArchiveFacts measure(const read_transaction& state, std::int64_t unix_now_ns) {
 void write_state(const read_transaction& state, tar_writer& out) {
   out.add(archive_words::state_magic);
   for (std::size_t slot = meta_table::slot + 1; slot < state_tables.size() && out.done(); ++slot) {
+    if (is_unused_table(state, slot))
+      continue;
     const std::string_view name = state_tables[slot];
     out.add(row_head({}, name));
     out.add(name);

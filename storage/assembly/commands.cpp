@@ -12,6 +12,7 @@
 #include "storage/config_entry/commands.hpp"
 #include "storage/intention/commands.hpp"
 #include "storage/kv/commands.hpp"
+#include "storage/kv_history/commands.hpp"
 #include "storage/log_command.hpp"
 #include "storage/peering/commands.hpp"
 #include "storage/prepared_query/commands.hpp"

@@ -13,6 +13,7 @@
 #include "storage/config_entry/tables.hpp"
 #include "storage/intention/tables.hpp"
 #include "storage/kv/tables.hpp"
+#include "storage/kv_history/tables.hpp"
 #include "storage/peering/tables.hpp"
 #include "storage/prepared_query/tables.hpp"
 #include "storage/session/tables.hpp"
@@ -26,10 +27,11 @@ constexpr table_list<Some..., More...> operator+(table_list<Some...> /*some*/,
   return {};
 }
 
-inline constexpr auto all_tables =
-    table_list<meta_table, index_table>{} + acl_tables{} + ca_tables{} + catalog_tables{} +
-    cluster_tables{} + config_entry_tables{} + intention_tables{} + kv_tables{} + peering_tables{} +
-    prepared_query_tables{} + session_tables{} + timeline_tables{};
+inline constexpr auto all_tables = table_list<meta_table, index_table>{} + acl_tables{} +
+                                   ca_tables{} + catalog_tables{} + cluster_tables{} +
+                                   config_entry_tables{} + intention_tables{} + kv_tables{} +
+                                   kv_history_tables{} + peering_tables{} +
+                                   prepared_query_tables{} + session_tables{} + timeline_tables{};
 
 // `of.template operator()<Table>()` of each table, by slot.
 template <class Of, class... Tables>
@@ -42,6 +44,12 @@ constexpr auto by_slot(table_list<Tables...> /*tables*/, Of of) {
 inline constexpr auto state_tables = by_slot(all_tables, []<class Table>() { return Table::name; });
 inline constexpr auto table_feature_levels =
     by_slot(all_tables, []<class Table>() { return Table::feature_level; });
+
+// An empty table that 0.12.0 lacks stays out of snapshots and the state hash, which that release
+// then still accepts.
+inline bool is_unused_table(const transaction& txn, std::size_t slot) {
+  return table_feature_levels.at(slot) > messages::feature_level_of_0_12_0 && !txn.has_rows(slot);
+}
 
 static_assert(std::ranges::count(state_tables, nullptr) == 0, "two tables share a slot");
 static_assert(std::ranges::all_of(state_tables,

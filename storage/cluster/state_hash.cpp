@@ -32,7 +32,7 @@ std::optional<std::string> hash_state(const transaction& state,
   running_digest digest;
   std::string buffer;
   for (std::size_t slot = 0; slot < state_tables.size(); ++slot) {
-    if (is_server_specific(slot))
+    if (is_server_specific(slot) || is_unused_table(state, slot))
       continue;
     add_with_length(digest, state_tables.at(slot));
     for (row_scanner rows(state, slot, {}); rows.next();) {

@@ -4,6 +4,7 @@
 
 #include "storage/kv/kv_folders.hpp"
 #include "storage/kv/tables.hpp"
+#include "storage/kv_history/record_change.hpp"
 
 namespace troupe::storage {
 
@@ -34,6 +35,7 @@ void put_kv(apply_context& batch, const std::optional<KvEntry>& existing, KvEntr
   wanted.set_modify_index(is_equal ? existing->modify_index() : batch.log_index());
   if (is_equal)
     return;
+  note_kv_edit(batch, wanted.key(), &wanted);
   auto& txn = batch.txn();
   auto stored = wanted.SerializeAsString();
   txn.put_raw(kv_table::slot, kv_table::key(wanted.key()), stored);
@@ -58,6 +60,7 @@ void put_kv(apply_context& batch, const std::optional<KvEntry>& existing, KvEntr
 }
 
 void drop_kv_row(apply_context& batch, const KvEntry& existing) {
+  note_kv_edit(batch, existing.key(), nullptr);
   batch.txn().erase<kv_table>(kv_table::key(existing.key()));
   drop_from_session(batch, existing);
   drop_from_ends(batch, existing);

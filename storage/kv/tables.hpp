@@ -75,7 +75,7 @@ inline std::string folder(std::string_view name) {
 
 namespace topics {
 
-inline const std::string key_ends = "key_ends";  // a key was given an end
+inline const std::string key_ends = "key_ends";  // a key was given an end, or history may be due
 
 }  // namespace topics
 

@@ -181,6 +181,8 @@ class transaction {
 
   // The first thing that went wrong in this transaction.
   const std::optional<messages::failure>& failed() const { return failure_; }
+  // Nothing more is found: it has failed, or reached its limit of rows.
+  bool has_stopped() const { return failure_ || rows_left_ == 0; }
   void fail_damaged(std::string_view table, std::string_view key) const;
 
  protected:

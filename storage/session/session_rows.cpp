@@ -5,6 +5,7 @@
 #include <optional>
 #include <vector>
 
+#include "messages/kv/kv_change.hpp"
 #include "messages/limits/session.hpp"
 #include "storage/catalog/catalog_rows.hpp"
 #include "storage/catalog/tables.hpp"
@@ -41,6 +42,7 @@ void give_up_lock(apply_context& batch, const Session& session, const std::strin
   if (!entry || entry->session() != session.id())
     return;
   if (session.behavior() == "delete") {
+    batch.kv_change().kind = messages::kv_change_kinds::session;
     erase_kv(batch, *entry);
   } else {
     KvEntry released = *entry;

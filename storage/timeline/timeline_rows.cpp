@@ -273,4 +273,14 @@ void note_leader(apply_context& batch, std::string_view server_id, std::uint64_t
   put_entry(batch, std::move(entry));
 }
 
+void note_kv_event(apply_context& batch, const std::string& name, std::string_view event,
+                   std::string_view text) {
+  if (!batch.has_time())
+    return;
+  auto entry = entry_of(kinds::kv, {}, event);
+  entry.set_name(name);
+  entry.set_text(std::string(messages::utf8_front(text, limits::timeline_text_bytes_max)));
+  put_entry(batch, std::move(entry));
+}
+
 }  // namespace troupe::storage

@@ -32,4 +32,8 @@ void note_leader(apply_context& batch, std::string_view server_id, std::uint64_t
 void note_peering(apply_context& batch, messages::Peering::State was, const messages::Peering* now,
                   const std::string& name);
 
+// `name` is a tracked key or folder.
+void note_kv_event(apply_context& batch, const std::string& name, std::string_view event,
+                   std::string_view text);
+
 }  // namespace troupe::storage

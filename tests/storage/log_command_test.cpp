@@ -216,15 +216,17 @@ TEST(log_command, tables_keep_their_slots) {
       "node_counts check_counts addresses node_trust revoked_nodes revoked_join_tokens "))
       << names;
   EXPECT_TRUE(names.ends_with(
-      " peerings peering_secrets imported_services imported_instances import_indexes "));
+      " peerings peering_secrets imported_services imported_instances import_indexes kv_tracked "
+      "kv_history "));
 }
 
 // A server finds out from the version which of them knows all that stands in the log.
 TEST(log_command, a_new_kind_or_verb_comes_with_a_new_version) {
   EXPECT_EQ(m::troupe_version, "0.13.0");
-  EXPECT_EQ(m::Command::descriptor()->FindOneofByName("kind")->field_count(), 34);
+  EXPECT_EQ(m::Command::descriptor()->FindOneofByName("kind")->field_count(), 38);
   EXPECT_EQ(m::AclWrite::descriptor()->FindOneofByName("kind")->field_count(), 14);
   EXPECT_EQ(m::KvWrite::Verb_descriptor()->value_count(), 7);
+  EXPECT_EQ(m::KvTrackingWrite::Verb_descriptor()->value_count(), 3);
   EXPECT_EQ(m::PeeringWrite::Verb_descriptor()->value_count(), 12);
 }
 

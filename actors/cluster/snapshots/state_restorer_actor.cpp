@@ -143,8 +143,13 @@ class state_restorer_state {
     *proposal.mutable_context() = now_->context;
     proposal.mutable_context()->set_any_cluster(true);
     auto& command = *proposal.mutable_command();
-    const bool is_newer = storage::feature_level_of(now_->step) > m::compatible_feature_level;
-    *(is_newer ? command.mutable_newer_restore() : command.mutable_restore()) = now_->step;
+    const auto level = storage::feature_level_of(now_->step);
+    if (level > m::feature_level_of_0_12_0)
+      *command.mutable_level_9_restore() = now_->step;
+    else if (level > m::compatible_feature_level)
+      *command.mutable_newer_restore() = now_->step;
+    else
+      *command.mutable_restore() = now_->step;
     self_->request(needs_.router, caf::infinite, std::move(proposal))
         .then(
             [this](const m::CommandResult& outcome) {

@@ -200,6 +200,8 @@ bool router_state::authorize(routed_request& request) {
   }
   if (denial)
     request.outcome = std::move(denial);
+  else
+    type.on_authorized(request.message(), **who);
   return true;
 }
 

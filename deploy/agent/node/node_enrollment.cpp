@@ -144,7 +144,8 @@ void node_security::keep(const m::OwnCredentials& credentials, const agent_confi
   const bool keeps_ca = config.server && config.enrollment.wanted && !config.dev;
   if (credentials.renewal_failed()) {
     if (keeps_ca ? !renew_without_leader(config, *data.storage.machine)
-                 : !restore_previous_certificate(config) && !enroll_again(current, *is_rejected_by_consul))
+                 : !restore_previous_certificate(config) &&
+                       !enroll_again(current, *is_rejected_by_consul))
       return;
   } else {
     const auto stored = keeps_ca ? stored_ca(*data.storage.machine) : std::optional<m::CaRootSet>();

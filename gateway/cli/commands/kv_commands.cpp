@@ -10,6 +10,7 @@
 #include "gateway/cli/commands/kv_import.hpp"
 #include "gateway/cli/commands/kv_target.hpp"
 #include "gateway/cli/json_text.hpp"
+#include "gateway/cli/kv_change/kv_scope.hpp"
 #include "gateway/cli/table.hpp"
 #include "messages/text/base64.hpp"
 
@@ -122,10 +123,31 @@ int get_one(const api_client& client, const kv_target& target, const get_options
   return 0;
 }
 
+// History has only values and flags.
+int get_past(const command_context& ctx, std::string name, std::uint64_t index,
+             const get_options& options) {
+  if (options.keys || options.detailed)
+    return wrong_usage(ctx, "-at cannot be used with -keys or -detailed");
+  if (name.starts_with('/'))
+    name.erase(0, 1);
+  const auto response = ctx.client.expect<object_list>(
+      "GET", "/v1/kv-history/values",
+      {{options.recurse ? "prefix" : "key", name}, {"at", std::to_string(index)}});
+  if (!response)
+    return failed_kv_request(ctx, "Error reading the history", response.error());
+  if (response->value.empty() && !options.recurse)
+    return wrong_usage(ctx, fmt::format("No key existed at index {}: {}", index, name));
+  for (const auto& entry : response->value)
+    ctx.out((options.recurse ? key_of(entry) + ":" : "") + value_of(entry, options.base64) + "\n");
+  return 0;
+}
+
 int kv_get(command_context& ctx) {
   get_options options;
+  std::optional<std::uint64_t> at;
   kv_argument how;
   ctx.flags.add("base64", &options.base64, "Print values in Base64.")
+      .add("at", &at, "Read the state at this index, from the history of a tracked prefix.")
       .add("detailed", &options.detailed,
            "Also show each entry's indexes, flags, session and expiration time.")
       .add("keys", &options.keys,
@@ -140,6 +162,8 @@ int kv_get(command_context& ctx) {
   const auto key = key_argument(ctx.flags.rest(), 1, how.is_prefix);
   if (!key)
     return wrong_usage(ctx, key.error().detail);
+  if (at)
+    return get_past(ctx, *key, *at, options);
   const auto target = find_kv_target(ctx.client, *key, how, ctx);
   if (!target)
     return failed_request(ctx, "Error querying Consul agent", target.error());

@@ -59,35 +59,6 @@ result<KvEntry> parse_entry(const json::value& from, bool ignore_unknown) {
   return entry;
 }
 
-// One object is a list of one.
-result<std::vector<KvEntry>> parse_entries(const std::string& text, const terminal& with) {
-  auto data = parse_data(text);
-  if (!data)
-    return data.error();
-  // After a forgotten "}, {", one entry would replace the other.
-  if (const auto unique = messages::hcl::json_documents(text, 1); !unique)
-    return unique.error();
-  if (data->is_object())
-    data = json::value(json::array{*data});
-  if (!data->is_array())
-    return failure{errc::bad_request, "not an array of entries"};
-  std::vector<KvEntry> entries;
-  for (const auto& each : data->as_array()) {
-    auto entry = parse_entry(each, false);
-    if (!entry) {
-      const auto unknown = entry.error().detail;
-      entry = parse_entry(each, true);
-      if (entry)
-        with.err(fmt::format("Warning: entry {}: {} is ignored\n", entries.size() + 1, unknown));
-    }
-    if (!entry)
-      return failure{errc::bad_request,
-                     fmt::format("entry {}: {}", entries.size() + 1, entry.error().detail)};
-    entries.push_back(std::move(*entry));
-  }
-  return entries;
-}
-
 // How long the key is to be there still; 0: for good. Unset: its time is over.
 std::optional<std::chrono::nanoseconds> time_left(const KvEntry& entry) {
   if (entry.expires_at() == 0)
@@ -150,6 +121,34 @@ int write_all(const api_client& client, const std::vector<KvEntry>& entries,
 
 }  // namespace
 
+result<std::vector<KvEntry>> parse_exported_entries(const std::string& text, const terminal& with) {
+  auto data = parse_data(text);
+  if (!data)
+    return data.error();
+  // After a forgotten "}, {", one entry would replace the other.
+  if (const auto unique = messages::hcl::json_documents(text, 1); !unique)
+    return unique.error();
+  if (data->is_object())
+    data = json::value(json::array{*data});
+  if (!data->is_array())
+    return failure{errc::bad_request, "not an array of entries"};
+  std::vector<KvEntry> entries;
+  for (const auto& each : data->as_array()) {
+    auto entry = parse_entry(each, false);
+    if (!entry) {
+      const auto unknown = entry.error().detail;
+      entry = parse_entry(each, true);
+      if (entry)
+        with.err(fmt::format("Warning: entry {}: {} is ignored\n", entries.size() + 1, unknown));
+    }
+    if (!entry)
+      return failure{errc::bad_request,
+                     fmt::format("entry {}: {}", entries.size() + 1, entry.error().detail)};
+    entries.push_back(std::move(*entry));
+  }
+  return entries;
+}
+
 int kv_import(command_context& ctx) {
   std::string prefix;
   ctx.flags.add("prefix", &prefix,
@@ -167,7 +166,7 @@ int kv_import(command_context& ctx) {
   const auto text = data ? actors::decode_text(name, std::move(*data)) : data;
   if (!text)
     return wrong_usage(ctx, text.error().detail);
-  const auto entries = parse_entries(*text, ctx);
+  const auto entries = parse_exported_entries(*text, ctx);
   if (!entries)
     return wrong_usage(ctx, fmt::format("Cannot unmarshal {}: {}", name, entries.error().detail));
   if (!prefix.empty() && !prefix.ends_with('/'))

@@ -6,8 +6,13 @@
 
 #include "gateway/cli/command.hpp"
 #include "gateway/cli/command_context.hpp"
+#include "messages/kv/kv.pb.h"
 
 namespace troupe::gateway::cli {
+
+// The output of `kv export`. One object is a list of one. It warns of unknown fields.
+messages::result<std::vector<messages::KvEntry>> parse_exported_entries(const std::string& text,
+                                                                        const terminal& with);
 
 // Nothing is written of data that is not sound as a whole. What the agent then refuses is named,
 // and the rest is written all the same.

@@ -92,6 +92,10 @@ void add_kv_rows(request_table& table) {
   table.coded("verb entry=DirEnt", write_key);
   table.has_fields<m::KvEntry>("LockIndex Key Flags Value Session");
   table.refuse("a stream of KV changes", "KvChangesQuery KvNewsQuery");
+  table.refuse("kv apply or rollback", "KvApply KvPlanQuery");
+  table.refuse("KV history",
+               "KvTrackingWrite KvHistoryTrim KvTrackingsQuery KvHistoryQuery KvDiffQuery "
+               "KvValuesQuery");
 
   table.query<m::SessionInfo>("id=SessionID", "Session.Get", "sessions=Sessions");
   table.query<m::SessionRenew>("id=SessionID", "Session.Renew", "sessions=Sessions");

@@ -114,8 +114,8 @@ TEST(first_servers, begin_once_all_have_promised) {
 
 TEST(first_servers, start_finalized_unless_one_is_older) {
   auto asked = asked_by(three, "id-a");
-  asked[0].feature_level = asked[2].feature_level = 8;
-  for (const unsigned level : {0U, 8U}) {
+  asked[0].feature_level = asked[2].feature_level = 9;
+  for (const unsigned level : {0U, 8U, 9U}) {
     asked[1].feature_level = level;
     const auto outcome = outcome_of(asked, all_promise(asked), "id-a");
     EXPECT_EQ(std::get<begin_with>(outcome).configuration.feature_level(), level);

@@ -7,6 +7,7 @@
 
 #include <gtest/gtest.h>
 
+#include "messages/version.hpp"
 #include "tests/actors/cluster/servers/some_servers.hpp"
 
 namespace troupe::actors::autopilot {
@@ -18,7 +19,7 @@ struct upgraded_servers {
       auto& server = *own.mutable_configuration()->add_servers();
       server.set_id(name);
       server.set_node(name);
-      reports[name].set_feature_level(8);
+      reports[name].set_feature_level(messages::log_vocabulary);
       reports[name].set_cluster_id_committed(true);
     }
     reports["a"].set_is_leader(true);
@@ -44,7 +45,7 @@ TEST(upgrade_status, names_each_server_that_blocks_finalizing) {
     (*cluster.members.add_members() = servers::some_server("e", 5)).set_status(state);
   auto& retired = *cluster.members.add_members() = servers::some_server("f", 6);
   retired.set_status(messages::Member::LEFT);
-  (*retired.mutable_tags())["troupe_level"] = "8";
+  (*retired.mutable_tags())["troupe_level"] = std::to_string(messages::log_vocabulary);
   const auto status = cluster.status();
   EXPECT_EQ(status.agents_size(), 7);
   EXPECT_EQ(
@@ -61,7 +62,7 @@ TEST(upgrade_status, promises_a_rollback_only_with_the_report_of_a_leader) {
   cluster.reports.erase("a");
   EXPECT_EQ(cluster.status().rollback(), "unknown");
   EXPECT_EQ(cluster.status().feature_level(), 0U);
-  cluster.reports["c"].mutable_configuration()->set_feature_level(8);
+  cluster.reports["c"].mutable_configuration()->set_feature_level(messages::log_vocabulary);
   cluster.reports["c"].set_configuration_index(5);
   EXPECT_EQ(cluster.status().rollback(), "impossible");
   EXPECT_TRUE(cluster.status().blockers().empty());

@@ -1,0 +1,69 @@
+#include "gateway/cli/kv_change/kv_scope.hpp"
+
+#include <fmt/core.h>
+
+#include "gateway/cli/json_text.hpp"
+#include "gateway/cli/kv_change/diff_text.hpp"
+#include "messages/error_reason.hpp"
+
+namespace troupe::gateway::cli {
+
+namespace {
+
+bool has_kv_history(const api_client& client, const messages::KvScope& scope) {
+  auto query = scope_query(scope);
+  query.emplace_back("limit", "2");
+  const auto response =
+      client.quiet().expect<messages::KvHistory>("GET", "/v1/kv-history/changes", query);
+  return response && std::ranges::any_of(response->value.changes(),
+                                         [](const auto& each) { return each.key_count() > 0; });
+}
+
+}  // namespace
+
+messages::KvScope folder_scope(std::string name) {
+  if (name.starts_with('/'))
+    name.erase(0, 1);
+  messages::KvScope scope;
+  scope.set_name(name.empty() || name.ends_with('/') ? name : name + "/");
+  scope.set_is_prefix(true);
+  return scope;
+}
+
+messages::result<messages::KvScope> scope_argument(const command_context& ctx) {
+  const auto& words = ctx.flags.rest();
+  if (words.size() != 1 || words.front().empty())
+    return messages::failure{messages::errc::bad_request,
+                             "give one key, or one folder with its final slash, after the options"};
+  const auto folder = folder_scope(words.front());
+  if (words.front().ends_with('/'))
+    return folder;
+  messages::KvScope key;
+  key.set_name(folder.name().substr(0, folder.name().size() - 1));
+  // This only improves an error, so a lookup that fails decides nothing.
+  if (has_kv_history(ctx.client, key) || !has_kv_history(ctx.client, folder))
+    return key;
+  return messages::failure{
+      messages::errc::bad_request,
+      fmt::format("the key {} has no history, but the folder {} has: add the final slash",
+                  scope_text(key), scope_text(folder))};
+}
+
+api_client::parameters scope_query(const messages::KvScope& scope) {
+  return {{scope.is_prefix() ? "prefix" : "key", scope.name()}};
+}
+
+std::string scope_text(const messages::KvScope& scope) {
+  return scope.name().empty() ? "/" : printable_key(scope.name());
+}
+
+int failed_kv_request(const terminal& with, std::string_view doing, const messages::failure& why) {
+  failed_request(with, doing, why);
+  if (why.http_status == 404)
+    with.err("This command needs an agent of troupe 0.13.0 or later.\n");
+  if (why.reason == messages::error_reason::would_empty_prefix)
+    with.err("Give -force to delete them.\n");
+  return 1;
+}
+
+}  // namespace troupe::gateway::cli

@@ -1,0 +1,195 @@
+#include "gateway/cli/kv_change/wanted_keys.hpp"
+
+#include <algorithm>
+#include <filesystem>
+#include <vector>
+
+#include <fmt/core.h>
+
+#include "actors/runtime/text_file.hpp"
+#include "gateway/cli/commands/kv_import.hpp"
+#include "gateway/cli/kv_change/config_tree.hpp"
+#include "messages/go_compat/go_quote.hpp"
+#include "messages/limits/kv_history.hpp"
+#include "messages/text/ascii.hpp"
+
+namespace troupe::gateway::cli {
+
+namespace {
+
+messages::failure bad_input(std::string why) {
+  return {messages::errc::bad_request, std::move(why)};
+}
+
+// It stops at the limits of one change, which also bounds what aliases and links expand to.
+class key_collector {
+ public:
+  explicit key_collector(messages::KvApply& change) : change_(&change) {}
+
+  messages::result<void> add_tree(const config_node& node, const std::string& key) {
+    if (node.is == config_node::kind::scalar)
+      return add(key, node.text);
+    if (auto counted = count_folder(); !counted)
+      return counted;
+    for (const auto& [name, member] : node.members) {
+      const auto line = member->line == 0 ? "" : fmt::format("line {}: ", member->line);
+      if (!is_usable_name(name))
+        return bad_input(fmt::format("{}the name {} under {} has an empty part, . or ..", line,
+                                     messages::go_quote(name), messages::go_quote(key)));
+      const auto* slash = member->is == config_node::kind::scalar ? "" : "/";
+      if (auto added = add_tree(*member, key + name + slash); !added)
+        return added;
+    }
+    return {};
+  }
+
+  messages::result<void> add_export(const std::vector<messages::KvEntry>& entries,
+                                    const std::string& exported_from) {
+    for (const auto& each : entries) {
+      if (!each.key().starts_with(exported_from))
+        return bad_input(fmt::format(
+            "the exported key {} is not under {}; to move it, name its prefix with -from-prefix",
+            messages::go_quote(each.key()), messages::go_quote(exported_from)));
+      if (auto added =
+              add(change_->scope().name() + each.key().substr(exported_from.size()), each.value());
+          !added)
+        return added;
+      auto& entry = *change_->mutable_entries()->rbegin();
+      entry.set_flags(each.flags());
+      entry.set_expires_at(each.expires_at());
+    }
+    return {};
+  }
+
+  // `root` and `folder` are canonical.
+  messages::result<void> add_folder(const std::filesystem::path& root,
+                                    const std::filesystem::path& folder, const std::string& key,
+                                    std::size_t depth) {
+    if (depth > config_depth_max)
+      return bad_input(folder.string() + " is nested too deeply, or a link leads back to it");
+    std::error_code error;
+    std::vector<std::filesystem::path> all;
+    for (std::filesystem::directory_iterator next(folder, error), end; !error && next != end;
+         next.increment(error))
+      all.push_back(next->path());
+    if (error)
+      return bad_input(folder.string() + ": " + error.message());
+    std::ranges::sort(all);
+    auto added = count_folder();
+    for (const auto& each : all)
+      added = added ? add_file(root, each, key, depth) : added;
+    return added;
+  }
+
+ private:
+  static bool is_usable_name(const std::string& name) {
+    const auto whole = "/" + name + "/";
+    return std::ranges::none_of(std::array{"//", "/./", "/../"}, [&](const char* part) {
+      return whole.find(part) != std::string::npos;
+    });
+  }
+
+  messages::result<void> add_file(const std::filesystem::path& root,
+                                  const std::filesystem::path& path, const std::string& folder_key,
+                                  std::size_t depth) {
+    const auto name = path.filename().string();
+    if (name.starts_with('.') || name.ends_with('~'))
+      return {};
+    std::error_code error;
+    const auto target = std::filesystem::canonical(path, error);
+    if (error)
+      return bad_input(path.string() + ": " + error.message());
+    // A link in a repository must not publish a file of the host that applies it.
+    if (std::mismatch(root.begin(), root.end(), target.begin(), target.end()).first != root.end())
+      return bad_input(path.string() + " is a link that leads out of the folder");
+    if (std::filesystem::is_directory(target, error))
+      return add_folder(root, target, folder_key + name + "/", depth + 1);
+    if (!std::filesystem::is_regular_file(target, error))
+      return bad_input(path.string() + " is neither a file nor a folder");
+    const auto bytes =
+        actors::read_file(target, {.bytes_max = messages::limits::kv_apply_bytes_max});
+    return bytes ? add(folder_key + name, *bytes) : bytes.error();
+  }
+
+  messages::result<void> count_folder() {
+    if (++folders_ <= 4 * messages::limits::kv_change_keys_max)
+      return {};
+    return bad_input("it has too many maps, lists or folders");
+  }
+
+  messages::result<void> add(const std::string& key, const std::string& value) {
+    namespace limits = messages::limits;
+    bytes_ += key.size() + value.size();
+    if (bytes_ > limits::kv_apply_bytes_max ||
+        std::cmp_greater_equal(change_->entries_size(), limits::kv_change_keys_max))
+      return bad_input(
+          fmt::format("one change can have {} keys and {} bytes of keys and values; apply one "
+                      "subfolder at a time",
+                      limits::kv_change_keys_max, limits::kv_apply_bytes_max));
+    auto& entry = *change_->add_entries();
+    entry.set_key(key);
+    entry.set_value(value);
+    return {};
+  }
+
+  messages::KvApply* change_;
+  std::size_t bytes_ = 0;
+  std::size_t folders_ = 0;
+};
+
+bool is_json_input(const std::string& path, const std::string& text) {
+  const auto extension = messages::folded(std::filesystem::path(path).extension().string());
+  if (extension == ".json" || extension == ".yaml" || extension == ".yml")
+    return extension == ".json";
+  const auto first = text.find_first_not_of(" \t\r\n");
+  return first != std::string::npos && (text[first] == '{' || text[first] == '[');
+}
+
+constexpr const char* not_an_export = "-from-prefix applies only to the output of `kv export`";
+
+messages::result<void> add_document(const std::string& path, const std::string& text,
+                                    const std::optional<std::string>& exported_from,
+                                    const terminal& with, messages::KvApply& change) {
+  const bool is_json = is_json_input(path, text);
+  const auto root = is_json ? parse_json_tree(text) : parse_yaml_tree(text);
+  if (!root)
+    return root.error();
+  const auto& prefix = change.scope().name();
+  if (is_json && (*root)->is == config_node::kind::list) {
+    const auto entries = parse_exported_entries(text, with);
+    return entries ? key_collector(change).add_export(*entries, exported_from.value_or(prefix))
+                   : entries.error();
+  }
+  if (exported_from)
+    return bad_input(not_an_export);
+  if ((*root)->is != config_node::kind::map)
+    return bad_input("it must be a map of names and values, such as `port: 80`");
+  return key_collector(change).add_tree(**root, prefix);
+}
+
+}  // namespace
+
+messages::result<void> read_wanted_keys(const std::string& path,
+                                        const std::optional<std::string>& exported_from,
+                                        const terminal& with, messages::KvApply& change) {
+  if (std::error_code error; path != "-" && std::filesystem::is_directory(path, error)) {
+    const auto root = std::filesystem::canonical(path, error);
+    if (error || exported_from)
+      return bad_input(error ? path + ": " + error.message() : not_an_export);
+    return key_collector(change).add_folder(root, root, change.scope().name(), 0);
+  }
+  // Comments, indentation and Base64 make a file larger than its keys.
+  constexpr auto input_bytes_max = 4 * messages::limits::kv_apply_bytes_max;
+  const std::string name = path == "-" ? "standard input" : path;
+  const auto text = path == "-" ? actors::decode_text(name, with.read_input())
+                                : actors::read_text_file(path, {.bytes_max = input_bytes_max});
+  if (!text)
+    return text.error();
+  if (text->size() > input_bytes_max)
+    return bad_input(fmt::format("{} is larger than {} bytes", name, input_bytes_max));
+  if (const auto added = add_document(path, *text, exported_from, with, change); !added)
+    return bad_input(name + ": " + added.error().detail);
+  return {};
+}
+
+}  // namespace troupe::gateway::cli

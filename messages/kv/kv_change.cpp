@@ -1,0 +1,90 @@
+#include "messages/kv/kv_change.hpp"
+
+#include <unordered_set>
+
+#include <fmt/core.h>
+
+#include "messages/go_compat/go_quote.hpp"
+#include "messages/kv/key_rules.hpp"
+#include "messages/limit_reached.hpp"
+#include "messages/limits/kv_history.hpp"
+
+namespace troupe::messages {
+
+namespace {
+
+failure invalid_change(std::string why) {
+  return {errc::bad_request, std::move(why)};
+}
+
+result<void> check_change_size(const KvApply& change) {
+  if (change.message().size() > limits::kv_change_message_bytes_max) {
+    limit_reached<"kv_change_message_bytes_max">();
+    return invalid_change(
+        fmt::format("the message is longer than {} bytes", limits::kv_change_message_bytes_max));
+  }
+  if (std::cmp_greater(change.entries_size(), limits::kv_change_keys_max)) {
+    limit_reached<"kv_change_keys_max">();
+    return failure{errc::too_large, fmt::format("the input has {} keys, and one change can have {}",
+                                                change.entries_size(), limits::kv_change_keys_max)};
+  }
+  if (const auto bytes = change.ByteSizeLong(); bytes > limits::kv_apply_bytes_max) {
+    limit_reached<"kv_apply_bytes_max">();
+    return failure{errc::too_large,
+                   fmt::format("the input has {} bytes, and one change can have {}", bytes,
+                               limits::kv_apply_bytes_max)};
+  }
+  return {};
+}
+
+}  // namespace
+
+std::string author_text(const KvChange& change) {
+  if (change.description().empty())
+    return change.accessor_id();
+  return change.description() + " (" + change.accessor_id() + ")";
+}
+
+result<void> validate_kv_apply(const KvApply& change) {
+  if (auto fits = check_change_size(change); !fits)
+    return fits;
+  if (change.rollback_to() != 0 && (change.prune() || !change.entries().empty()))
+    return invalid_change("a rollback takes neither Entries nor Prune");
+  if (change.prune() && !change.scope().is_prefix())
+    return invalid_change("only a prefix can be pruned");
+  std::unordered_set<std::string_view> seen;
+  for (const auto& entry : change.entries()) {
+    const auto& key = entry.key();
+    if (const auto valid = check_kv_key(key, false); !valid)
+      return invalid_change(valid.error().detail);
+    if (!covers(change.scope(), key))
+      return invalid_change(fmt::format("the key {} is not under the prefix {}", go_quote(key),
+                                        go_quote(change.scope().name())));
+    if (!seen.insert(key).second)
+      return invalid_change("the key " + go_quote(key) + " is given twice");
+    if (entry.expires_at() < 0)
+      return invalid_change("the key " + go_quote(key) + " expires before 1970");
+  }
+  return {};
+}
+
+result<void> validate_kv_tracking(const KvTrackingWrite& write) {
+  const auto& prefix = write.prefix();
+  if (!prefix.empty() && !prefix.ends_with('/'))
+    return invalid_change("a tracked prefix must end with a slash, or be empty for all keys");
+  if (prefix.size() > limits::kv_tracked_prefix_bytes_max) {
+    limit_reached<"kv_tracked_prefix_bytes_max">();
+    return invalid_change(
+        fmt::format("a tracked prefix can have {} bytes", limits::kv_tracked_prefix_bytes_max));
+  }
+  if (const std::chrono::nanoseconds age(write.max_age());
+      write.max_age() != 0 && (age < limits::kv_ttl_min || age > limits::kv_ttl_max))
+    return invalid_change("max-age must be between 1s and 87600h");
+  if (const auto bytes = write.max_bytes();
+      bytes != 0 && (bytes < limits::kv_history_bytes_min || bytes > limits::kv_history_bytes_max))
+    return invalid_change(fmt::format("max-bytes must be between {} and {}",
+                                      limits::kv_history_bytes_min, limits::kv_history_bytes_max));
+  return {};
+}
+
+}  // namespace troupe::messages

@@ -1,0 +1,32 @@
+// The log commands of atomic changes and of KV history.
+#pragma once
+
+#include <string_view>
+
+#include "messages/cluster/feature_level.hpp"
+#include "messages/kv/kv_history.pb.h"
+#include "storage/apply.hpp"
+
+namespace troupe::storage {
+
+template <>
+struct command_traits<messages::KvApply> : at_feature_level<messages::kv_history_feature_level> {
+  static messages::CommandResult apply(apply_context& batch, messages::KvApply& command);
+};
+
+template <>
+struct command_traits<messages::KvTrackingWrite>
+    : at_feature_level<messages::kv_history_feature_level> {
+  static messages::CommandResult apply(apply_context& batch, messages::KvTrackingWrite& command);
+  static std::string_view unknown_part(const messages::KvTrackingWrite& command) {
+    return messages::KvTrackingWrite::Verb_IsValid(command.verb()) ? "" : "a KV history operation";
+  }
+};
+
+template <>
+struct command_traits<messages::KvHistoryTrim>
+    : at_feature_level<messages::kv_history_feature_level> {
+  static messages::CommandResult apply(apply_context& batch, messages::KvHistoryTrim& command);
+};
+
+}  // namespace troupe::storage

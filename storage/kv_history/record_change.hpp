@@ -1,0 +1,23 @@
+// Writes the history of tracked keys, in the same apply as their changes.
+#pragma once
+
+#include <cstdint>
+#include <string_view>
+
+#include "messages/kv/kv.pb.h"
+#include "messages/kv/kv_history.pb.h"
+#include "storage/apply.hpp"
+
+namespace troupe::storage {
+
+// Call it before the row is written. A null `after` is a delete.
+void note_kv_edit(apply_context& batch, std::string_view key, const messages::KvEntry* after);
+// At the end of each log entry.
+void record_kv_change(apply_context& batch);
+// Once the restored tables are in use.
+void record_kv_restore(apply_context& batch, std::int64_t now_ns);
+
+// The index, time and author of the current log entry.
+messages::KvChange current_change(apply_context& batch);
+
+}  // namespace troupe::storage

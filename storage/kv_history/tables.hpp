@@ -1,0 +1,53 @@
+// The tables, index and watch topic of KV history. README.md has the layout.
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <string>
+#include <string_view>
+
+#include "messages/cluster/feature_level.hpp"
+#include "messages/kv/kv_history.pb.h"
+#include "storage/tables.hpp"
+
+namespace troupe::storage {
+
+struct kv_tracked_table {
+  static constexpr const char* name = "kv_tracked";
+  static constexpr std::size_t slot = 54;
+  static constexpr unsigned feature_level = messages::kv_history_feature_level;
+  using value = messages::KvTracking;
+  // A table key cannot be empty.
+  static std::string key(std::string_view prefix) { return std::string("/").append(prefix); }
+};
+
+struct kv_history_table {
+  static constexpr const char* name = "kv_history";
+  static constexpr std::size_t slot = 55;
+  static constexpr unsigned feature_level = messages::kv_history_feature_level;
+  using value = messages::KvHistoryRow;
+  // Without a user's key, that of the change's header.
+  static std::string key(const messages::KvTracking& of, std::uint64_t number,
+                         std::string_view user_key = {}) {
+    return number_key(of.id()).append(number_key(number)).append(user_key);
+  }
+  static std::string_view key_in(std::string_view key) {
+    return key.substr(2 * sizeof(std::uint64_t));
+  }
+};
+
+using kv_history_tables = table_list<kv_tracked_table, kv_history_table>;
+
+namespace index_names {
+
+inline const std::string kv_history = "kv-history";
+
+}  // namespace index_names
+
+namespace topics {
+
+inline const std::string kv_history = "kv_history";
+
+}  // namespace topics
+
+}  // namespace troupe::storage

@@ -1,0 +1,244 @@
+// History in virtual time, against a model that keeps every state.
+#include "messages/limits/kv_history.hpp"
+
+#include <map>
+#include <random>
+
+#include "messages/error_reason.hpp"
+#include "messages/kv/kv_change.hpp"
+#include "storage/cluster/state_hash.hpp"
+#include "storage/kv/tables.hpp"
+#include "storage/kv_history/read_history.hpp"
+#include "storage/kv_history/tracking_rows.hpp"
+#include "storage/meta.hpp"
+#include "storage/timeline/tables.hpp"
+#include "tests/storage/replica.hpp"
+
+namespace troupe::storage::tests::kv_history_cases {
+namespace {
+
+using key_values = std::map<std::string, std::string>;
+using reason = m::error_reason;
+
+constexpr std::int64_t second_ns = 1'000'000'000;
+
+m::KvScope scope_of(const std::string& name) {
+  m::KvScope scope;
+  scope.set_name(name);
+  scope.set_is_prefix(name.empty() || name.ends_with('/'));
+  return scope;
+}
+
+m::Command tracking(m::KvTrackingWrite::Verb verb, const std::string& prefix,
+                    std::uint64_t max_bytes = 0, std::int64_t max_age = 0) {
+  m::Command command;
+  auto& write = *command.mutable_kv_tracking();
+  write.set_verb(verb);
+  write.set_prefix(prefix);
+  write.set_max_bytes(max_bytes);
+  write.set_max_age(max_age);
+  return command;
+}
+
+m::Command track(const std::string& prefix, std::uint64_t max_bytes = 0, std::int64_t max_age = 0) {
+  return tracking(m::KvTrackingWrite::TRACK, prefix, max_bytes, max_age);
+}
+
+m::Command rollback(const std::string& name, std::uint64_t index) {
+  m::Command command;
+  *command.mutable_kv_apply()->mutable_scope() = scope_of(name);
+  command.mutable_kv_apply()->set_rollback_to(index);
+  command.mutable_kv_apply()->set_force(true);
+  return command;
+}
+
+void add_operation(m::Command& txn, const char* verb, const std::string& key,
+                   const std::string& value = {}) {
+  auto& op = *txn.mutable_txn()->add_ops()->mutable_kv();
+  op.set_verb(verb);
+  op.set_key(key);
+  op.set_value(value);
+}
+
+class kv_history_test : public ::testing::Test {
+ protected:
+  kv_history_test() { store.written_at_ms = 1'800'000'000'000; }
+
+  key_values current(const std::string& prefix) const {
+    key_values found;
+    for (const auto& key : store.keys(prefix))
+      found[key] = store.value(key);
+    return found;
+  }
+
+  m::result<key_values> at(const std::string& name, std::uint64_t index) const {
+    m::KvValuesQuery query;
+    *query.mutable_scope() = scope_of(name);
+    query.set_at(index);
+    m::KvValues out;
+    if (const auto read = read_kv_values(store.read(), query, {}, out); !read)
+      return read.error();
+    key_values found;
+    for (const auto& entry : out.entries())
+      found[entry.key()] = entry.value();
+    return found;
+  }
+
+  m::KvTracking tracked(const std::string& prefix) const {
+    return store.read()
+        .get<kv_tracked_table>(kv_tracked_table::key(prefix))
+        .value_or(m::KvTracking());
+  }
+
+  template <class Table>
+  std::size_t rows_in() const {
+    std::size_t count = 0;
+    store.read().for_each_stored(Table::slot, [&](auto, auto) { ++count; });
+    return count;
+  }
+
+  temporary_directory folder;
+  replica store{folder.path()};
+};
+
+m::Command random_command(std::mt19937& random, std::uint64_t index) {
+  const std::string long_name(500, 'x');  // its table key is a digest
+  const std::array<std::string, 8> keys = {
+      "app/", "app/a",  "app/ab", "app/d/a", "app/d/" + long_name + "1", "app/d/" + long_name + "2",
+      "apps", "other/a"};
+  const auto key = [&] { return keys.at(random() % keys.size()); };
+  const auto value = [&] {
+    return std::string(random() % 3 * 40, static_cast<char>('a' + random() % 2));
+  };
+  m::Command command;
+  switch (random() % 12) {
+    case 0:
+      return kv(m::KvWrite::DELETE, key());
+    case 1:
+      return kv(m::KvWrite::DELETE_TREE, random() % 4 == 0 ? "ap" : "app/d/");
+    case 2:
+      return rollback(random() % 2 == 0 ? key() : "app/d/",
+                      index - random() % std::min<std::uint64_t>(index, 9));
+    case 3:
+      command.mutable_kv_history_trim();
+      return command;
+    case 4:
+    case 5:
+      for (int i = 0; i < 3; ++i)
+        add_operation(command, random() % 3 == 0 ? "delete" : "set", key(), value());
+      if (random() % 2 == 0)  // nested, and it may fail
+        add_operation(command, "check-not-exists", key());
+      return command;
+    default:
+      return put(key(), value());
+  }
+}
+
+TEST_F(kv_history_test, every_kept_index_reads_as_it_was_on_every_server) {
+  std::mt19937 random(102);  // NOLINT(cert-msc32-c,cert-msc51-cpp): repeatable
+  const temporary_directory other_folder;
+  replica other(other_folder.path());
+  std::vector<m::LogEntry> entries;
+  std::map<std::uint64_t, key_values> states;
+  for (int step = 0; step < 400; ++step) {
+    store.written_at_ms += random() % 40 == 0 ? 20'000 : 100;
+    const auto command = step == 5 ? track("app/", 12'000, 30 * second_ns)
+                                   : random_command(random, store.index() + 1);
+    const auto outcome = store.run(command);
+    entries.push_back(command_entry(store.index(), command));
+    entries.back().set_written_at_ms(store.written_at_ms);
+    states[store.index()] = current("app/");
+    if (const auto& change = command.kv_apply(); command.has_kv_apply() && outcome.result.done()) {
+      auto expected = states.at(change.rollback_to());
+      std::erase_if(expected,
+                    [&](const auto& each) { return !m::covers(change.scope(), each.first); });
+      EXPECT_EQ(*at(change.scope().name(), store.index()), expected);
+    }
+    if (step < 5 || step % 7 != 0)
+      continue;
+    const auto kept = tracked("app/");
+    EXPECT_TRUE(kept.bytes() <= kept.max_bytes() || kept.changes() == 1);
+    for (const auto& [index, state] : states) {
+      const auto found = at("app/", index);
+      if (index < kept.kept_from())
+        ASSERT_TRUE(!found && found.error().reason == reason::history_gone) << index;
+      else
+        ASSERT_TRUE(found && *found == state) << "index " << index << " at step " << step;
+    }
+  }
+  EXPECT_GT(tracked("app/").first(), 100U);
+  ASSERT_TRUE(other.log().append(entries) && other.machine().apply(entries));  // in one batch
+  const std::atomic<bool> cancelled = false;
+  EXPECT_EQ(hash_state(store.read(), cancelled), hash_state(other.read(), cancelled));
+}
+
+TEST_F(kv_history_test, untracked_keys_and_ended_tracking_leave_no_row) {
+  store.run_all({put("secret/a", "1"), track("app/"), put("secret/a", "2"), put("app", "1")});
+  EXPECT_EQ(rows_in<kv_history_table>(), 0U);
+  store.run_all({put("app/a", "1"), put("app/a", "2"), put("app/a", "2")});
+  EXPECT_EQ(tracked("app/").changes(), 2U);
+  store.run(tracking(m::KvTrackingWrite::UNTRACK, "app/"));
+  EXPECT_EQ(rows_in<kv_history_table>() + rows_in<kv_tracked_table>(), 0U);
+  EXPECT_EQ(at("app/", store.index()).error().reason, reason::not_tracked);
+}
+
+TEST_F(kv_history_test, the_deletion_of_a_large_tree_is_kept_beyond_the_size_limit) {
+  std::vector<m::Command> writes;
+  for (std::size_t i = 0; i <= kv_topics_per_tree_max; ++i)
+    writes.push_back(put("app/" + std::to_string(i), "v"));
+  store.run_all(writes);
+  const auto before = current("app/");
+  store.run_all({track("app/", 1024), kv(m::KvWrite::DELETE_TREE, "")});
+  EXPECT_EQ(store.run(rollback("app/", store.index() - 1)).result.error(), "");
+  EXPECT_EQ(current("app/"), before);
+}
+
+TEST_F(kv_history_test, a_rollback_reads_only_what_has_changed) {
+  std::vector<m::Command> writes = {track("app/")};
+  for (int i = 0; i < 2000; ++i)
+    writes.push_back(put("app/" + std::to_string(i), "v"));
+  store.run_all(writes);
+  store.run(put("app/7", "changed"));
+  auto txn = store.read();
+  txn.limit_rows(40);
+  const auto found = read_overwritten(txn, scope_of("app/"), store.index() - 1, store.index());
+  EXPECT_TRUE(found && found->size() == 1 && txn.rows_left() > 0);
+  // Beyond its limit, a read moves to a worker. That is no damage.
+  EXPECT_TRUE(read_overwritten(txn, scope_of("app/"), 1, store.index()));
+  EXPECT_TRUE(txn.rows_left() == 0 && !txn.failed());
+}
+
+TEST_F(kv_history_test, age_is_trimmed_when_it_is_due) {
+  store.run(track("app/", 0, 10 * second_ns));
+  EXPECT_EQ(next_history_trim(store.read()), 0);
+  EXPECT_TRUE(store.run(put("app/a", "1")).wakes(topics::key_ends));
+  store.written_at_ms = next_history_trim(store.read()) / 1'000'000;
+  m::Command trim;
+  trim.mutable_kv_history_trim();
+  store.run(trim);
+  EXPECT_EQ(tracked("app/").changes() + tracked("app/").bytes(), 0U);
+  EXPECT_EQ(next_history_trim(store.read()), 0);
+}
+
+TEST_F(kv_history_test, a_busy_prefix_does_not_fill_the_timeline) {
+  store.run(track("app/"));
+  for (int i = 0; i < 200; ++i)
+    store.run(put("app/a", std::to_string(i)));
+  const std::size_t burst = m::limits::kv_timeline_burst;
+  EXPECT_EQ(rows_in<timeline_table>(), 1 + burst);
+  store.run(rollback("app/", 5));
+  store.written_at_ms += 60'000;
+  store.run_all({put("app/a", "x"), put("app/a", "y")});
+  EXPECT_EQ(rows_in<timeline_table>(), 3 + burst);
+}
+
+TEST_F(kv_history_test, the_state_format_rises_and_never_falls) {
+  store.run(track("app/"));
+  m::Command of_level_8;
+  of_level_8.mutable_cluster_adopt();
+  store.run(of_level_8);
+  EXPECT_EQ(meta_number(store.read(), meta_rows::format), 5U);
+}
+
+}  // namespace
+}  // namespace troupe::storage::tests::kv_history_cases
