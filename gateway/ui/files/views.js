@@ -31,6 +31,7 @@ export const views = {
     styles: editor_styles,
     load: () => (/[^/]$/.test(here.name) ? import("./kv/key.js") : import("./kv/folder.js")),
   },
+  history: {of: "keys", styles: editor_styles, load: () => import("./kv/history.js")},
 
   intentions: {name: "Intentions", letter: "i", styles: editor_styles, load: () => import("./intentions/view.js")},
   config: {name: "Config", letter: "c", styles: editor_styles, load: () => import("./config/view.js")},

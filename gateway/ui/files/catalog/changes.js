@@ -3,8 +3,22 @@ import {h, link, note, quiet, user_text} from "../core/dom.js";
 import {place} from "../core/route.js";
 import {at} from "../core/times.js";
 
+/** @type {Record<string, string>} */
+const kv_events = {
+  write: "written",
+  apply: "applied",
+  rollback: "rolled back",
+  expiry: "expired",
+  session: "deleted when a session ended",
+  replication: "replicated",
+  tracked: "now tracked",
+  untracked: "no longer tracked",
+  purged: "history purged",
+};
+
 /** @param {any} entry */
 function subject_of({Kind: kind, Node: node, ServiceName: service, Name: name}) {
+  if (kind === "kv") return name ? [name.endsWith("/") ? "Folder " : "Key ", user_text(name)] : "KV store";
   if (kind === "leader") return "Leader";
   if (kind === "peering") return ["Peering with ", user_text(name)];
   if (kind === "check") return [user_text(service || node), ": ", user_text(name)];
@@ -17,7 +31,8 @@ function subject_of({Kind: kind, Node: node, ServiceName: service, Name: name}) 
 }
 
 /** @param {any} entry */
-function place_of({Kind: kind, Node: node, ServiceName: service}) {
+function place_of({Kind: kind, Node: node, ServiceName: service, Name: name}) {
+  if (kind === "kv") return place("history", name);
   if (kind === "peering") return place("datacenters");
   if (service) return place("service", service);
   return kind === "leader" || kind === "server" ? place("servers") : place("node", node);
@@ -25,7 +40,8 @@ function place_of({Kind: kind, Node: node, ServiceName: service}) {
 
 /** @param {any} entry */
 function change_of({Kind: kind, Was: was, Now: now, Text: text}) {
-  const [state, detail] = [h("strong", {}, user_text(now)), (text || "").trim().split("\n", 1)[0]];
+  const word = (kind === "kv" && kv_events[now]) || now;
+  const [state, detail] = [h("strong", {}, user_text(word)), (text || "").trim().split("\n", 1)[0]];
   if (kind === "leader" && was === now)
     return [
       state,

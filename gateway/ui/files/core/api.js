@@ -14,6 +14,7 @@ export {ApiError, has_reason, message_of} from "./http.js";
  * @property {string} [token] Instead of the session's.
  * @property {boolean} [stale] A stale read, even if there is a leader.
  * @property {boolean} [leader] Never a stale read: for the read before a write.
+ * @property {boolean} [dry_run] The write changes nothing, so a lost response leaves no doubt.
  * @property {number} [timeout_ms]
  */
 
@@ -90,7 +91,8 @@ export async function write(method, path, body, options = {}) {
   const is_raw = body === undefined || typeof body === "string" || body instanceof Uint8Array;
   const sent = /** @type {BodyInit | undefined} */ (is_raw ? body : stringify_json(body));
   const result = await request(path, options, {method, body: sent}).catch(error => {
-    throw error.status === 0 ? new ApiError(0, `${error.message} The change may or may not have been made.`) : error;
+    const is_in_doubt = error.status === 0 && !options.dry_run;
+    throw is_in_doubt ? new ApiError(0, `${error.message} The change may or may not have been made.`) : error;
   });
   if (result.status === 404) throw new ApiError(404, result.text);
   return result.body;

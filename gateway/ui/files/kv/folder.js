@@ -13,14 +13,14 @@ const searched_max = 50000;
 const undone_max = 500; // keys whose values are kept for undoing
 const transaction_max = 128; // the API's limit
 
-/** The links to the folders that contain a key or folder. @param {string} name */
-export function path_links(name) {
+/** The links to the folders that contain a key or folder. @param {string} name @param {string} [view] */
+export function path_links(name, view = "keys") {
   const folders = name.split("/").slice(0, -1);
   const links = folders.map((each, i) => [
-    link(place("keys", `${folders.slice(0, i + 1).join("/")}/`), user_text(each || "(empty)")),
+    link(place(view, `${folders.slice(0, i + 1).join("/")}/`), user_text(each || "(empty)")),
     " / ",
   ]);
-  return h("p", {class: "path"}, link(place("keys"), "All keys"), " / ", links);
+  return h("p", {class: "path"}, link(place(view), "All keys"), " / ", links);
 }
 
 /** @param {number} count @param {import("../core/dom.js").Child} which */
@@ -175,6 +175,8 @@ export function open(here, frame) {
     "div",
     {class: "head"},
     heading,
+    h("a", {class: "button", href: place("history", name)}, "History"),
+    h("a", {class: "button", href: place("history", name, {show: "deleted"})}, "Deleted keys"),
     delete_all,
     delete_found,
     action("Create key", create, {class: "primary"}),

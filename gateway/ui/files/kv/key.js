@@ -208,8 +208,10 @@ class KeyPage {
  *  @returns {import("../core/frame.js").View} */
 export function open(here, frame) {
   const {undo, lock, draft} = new KeyPage(here.name, here.dc, frame);
+  const [crumbs, title] = heading(folders_of(here.name), user_text(here.name));
+  const history_link = h("a", {class: "button", href: place("history", here.name)}, "History");
   return {
-    element: h("section", {}, heading(folders_of(here.name), user_text(here.name)), undo, lock, draft.element),
+    element: h("section", {}, crumbs, h("div", {class: "head"}, title, history_link), undo, lock, draft.element),
     unsaved: () => draft.unsaved,
   };
 }

@@ -1,0 +1,111 @@
+// The differences between two states of keys, and the rollback that is confirmed on them.
+import {has_reason, part, write} from "../core/api.js";
+import {dialog, notify} from "../core/dialogs.js";
+import {button, field, fill, h, note, plural, tag, user_text} from "../core/dom.js";
+import {key_of} from "../core/names.js";
+import {datacenter, here} from "../core/route.js";
+import {diff} from "../editor/diff.js";
+import {as_hex, as_text, from_base64} from "./value.js";
+
+/** @typedef {{Value: string | null, Flags: number | bigint}} Value */
+/** @typedef {{Key: string, KeyBytes?: string, Before: Value | null, After: Value | null}} Difference */
+
+const keys_per_page = 100;
+const expanded_max = 5; // other diffs are computed when they are opened
+
+/** @param {string} name */
+export const is_folder = name => name === "" || name.endsWith("/");
+
+/** The query parameter that selects a key or folder. @param {string} name */
+export const scope_of = name => `${is_folder(name) ? "prefix" : "key"}=${part(name)}`;
+
+/** @param {Difference} difference */
+const action_of = ({Before, After}) => (!Before ? "created" : After ? "updated" : "deleted");
+
+/** @param {Difference} difference */
+function value_diff({Before, After}) {
+  const values = [Before, After].map(each => from_base64(each?.Value));
+  const texts = values.map(as_text);
+  const is_binary = texts.includes(null);
+  const [before, after] = is_binary ? values.map(as_hex) : texts.map(String);
+  const [old_flags, new_flags] = [Before, After].map(each => String(each?.Flags ?? 0));
+  return [
+    old_flags !== new_flags && note(`Flags: ${old_flags} → ${new_flags}`),
+    is_binary && note("Binary data, in hexadecimal."),
+    Before && After && before === after ? note("The value is unchanged.") : diff(before, after),
+  ];
+}
+
+/** @param {Difference} difference @param {number} position */
+function difference_details(difference, position) {
+  const open = position < expanded_max;
+  const body = h("div", {}, open && value_diff(difference));
+  const ontoggle = () => body.hasChildNodes() || fill(body, value_diff(difference));
+  const summary = h("summary", {}, tag(action_of(difference)), user_text(key_of(difference)));
+  return h("details", {open, ontoggle}, summary, body);
+}
+
+/** @param {Difference[]} differences Not empty. */
+export function difference_list(differences) {
+  const list = h("div", {class: "differences"});
+  const show_page = () => {
+    const start = list.childElementCount;
+    list.append(
+      ...differences.slice(start, start + keys_per_page).map((each, i) => difference_details(each, start + i)),
+    );
+    more.hidden = list.childElementCount === differences.length;
+    if (start > 0) list.children[start].querySelector("summary")?.focus();
+  };
+  const more = button("Show more keys", show_page);
+  show_page();
+  const counts = ["created", "updated", "deleted"].map(
+    action => `${differences.filter(each => action_of(each) === action).length} ${action}`,
+  );
+  return [h("p", {}, `${plural(differences.length, "key")}: ${counts.join(", ")}.`), list, more];
+}
+
+/**
+ * Shows a dry run, and on confirmation writes exactly that.
+ * @param {string} name @param {number} index @param {import("../core/frame.js").Frame} frame
+ */
+export async function roll_back(name, index, frame) {
+  const {dc} = here;
+  const path = `kv-history/rollback?${scope_of(name)}&to=${index}`;
+  const preview = h("div");
+  const message = h("input", {autocomplete: "off"});
+  const unchanged = `Nothing differs from index ${index}.`;
+
+  /** @param {boolean} force @returns {Promise<{Digest: string, Force: boolean, is_empty: boolean}>} */
+  async function dry_run(force = false) {
+    try {
+      const {Digest, Differences} = await write("PUT", `${path}&dry-run`, {Force: force}, {dc, dry_run: true});
+      const is_empty = !Differences?.length;
+      const warning = force && h("p", {class: "callout error"}, "This deletes every key in the folder.");
+      fill(preview, warning, is_empty ? note(unchanged) : difference_list(Differences));
+      return {Digest, Force: force, is_empty};
+    } catch (error) {
+      if (force || !has_reason(error, "would_empty_prefix")) throw error;
+      return dry_run(true);
+    }
+  }
+
+  let plan = await dry_run();
+  if (frame.closed) return;
+  if (plan.is_empty) return notify(unchanged);
+  const submit = async () => {
+    try {
+      const done = await write("PUT", path, {Digest: plan.Digest, Force: plan.Force, Message: message.value}, {dc});
+      notify(done.Index ? `Rolled back ${plural(done.Differences.length, "key")} at index ${done.Index}` : unchanged);
+    } catch (error) {
+      if (!has_reason(error, "concurrent_change")) throw error;
+      plan = await dry_run();
+      throw new Error("Nothing was written: someone else has changed these keys. Review the new preview above.");
+    }
+  };
+  const content = [
+    h("p", {}, "Return ", user_text(name || "all keys"), ` in ${datacenter()} to the state at index ${index}.`),
+    preview,
+    h("div", {class: "spaced"}, field("Message (optional)", message)),
+  ];
+  await dialog(`Roll back to index ${index}?`, content, {action: "Roll back", danger: true, wide: true, submit});
+}
