@@ -105,7 +105,7 @@ MESH = [
     Step("PUT /v1/connect/intentions/exact?source=web&destination=db", {"Action": "allow"}),
     Step("POST /v1/connect/intentions", LEGACY_INTENTION, save="intention=ID"),
     Step("PUT /v1/connect/intentions/$intention", LEGACY_INTENTION | {"Action": "deny"}),
-    *gets("config/proxy-defaults/global config/service-intentions config/service-splitter/db config/mesh/mesh discovery-chain/db"),
+    *gets("config/ config/proxy-defaults/global config/service-intentions config/service-splitter/db config/mesh/mesh discovery-chain/db"),
     *gets("connect/intentions connect/intentions/$intention connect/intentions/match?by=source&name=web&name=ingress"),
     *gets("connect/intentions/exact?source=web&destination=db connect/intentions/check?source=web&destination=db"),
     *gets("catalog/gateway-services/ingress catalog/gateway-services/terminating health/ingress/web health/connect/db"),

@@ -78,8 +78,13 @@ def test_sidecars_on_mixed_hosts(clusters, envoys):
     eventually(lambda: all_talk() and ask(ours, "PUT", "/v1/kv/a", ROOT).status == 200, "a new leader")
     all_talk()
 
-    for application in [*own, old]:
-        intentions(ours, application.id, {"*": "deny"})
+    for each in own:
+        intentions(ours, each.id, {"*": "deny"})
+        denied = time.monotonic()
+        eventually(lambda each=each: caller_of(old.to[each.id]) is None, "the deny")
+        print(f"the deny took {(took := time.monotonic() - denied):.2f} s at {each.id}")
+        assert took < 2, "it must come by a blocking query, not by a poll"
+    intentions(ours, old.id, {"*": "deny"})
     for each in own:
         refused(old.to[each.id], each)
         eventually(lambda each=each: not is_echoed(each.to["old"]), "a refusal by Consul's proxy")

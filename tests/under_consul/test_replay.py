@@ -90,7 +90,7 @@ def test_the_recording_has_every_method_of_the_link():
     # test_wan_protocol.py has the calls between servers.
     files = [each for each in LINK.rglob("*.cpp") if each.parent.name != "inbound" and each.name != "replication.cpp"]
     used = {name for file in files for name in re.findall(r'"([A-Z][A-Za-z]+\.[A-Z][A-Za-z]+)"', file.read_text())}
-    used -= {"ConfigEntry.ListAll", "ACL.PolicyBatchRead", "PreparedQuery.ExecuteRemote"}
+    used -= {"ACL.PolicyBatchRead", "PreparedQuery.ExecuteRemote"}
     assert used and not used - {each.method for each in Replay().exchanges}
 
 
