@@ -141,4 +141,5 @@ def seed(server, client):
         "accessor": fixed_id("role"),
         "unknown": fixed_id("unknown"),
         "server": server.gossip_address,
+        "past": 1,  # stays under Consul's servers, which refuse to prepare a history
     }

@@ -6,6 +6,7 @@ import uuid
 from acl_matrix import seed
 from acl_matrix.case import Case
 from acl_matrix.cluster import GOSSIP_KEY
+from acl_matrix.history_cases import HISTORY
 from acl_matrix.read_cases import check_op, kv_op, service_op, txn
 from acl_matrix.seed import EXTERNAL_NODES, KEYS, SERVICES, check, external_node, instance, local_check, proxy_for
 
@@ -211,4 +212,4 @@ OPERATOR = [
 ]
 LEAVE = Case("PUT /v1/agent/leave")
 
-WRITES = KV + SESSIONS_AND_QUERIES + CATALOG + REGISTRATIONS + ACL + MESH + OPERATOR + [LEAVE]
+WRITES = KV + HISTORY + SESSIONS_AND_QUERIES + CATALOG + REGISTRATIONS + ACL + MESH + OPERATOR + [LEAVE]

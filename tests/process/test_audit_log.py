@@ -110,6 +110,7 @@ def test_a_line_names_the_objects_in_the_body(server):
     assert objects("/v1/catalog/register", entry) == ["node:x", "service:web:w"]
     assert objects("/v1/catalog/deregister", {"Node": "x", "ServiceID": "w"}) == ["node:x", "service:w"]
     assert objects("/v1/txn", [kv_op("set", "a"), kv_op("delete-tree", "")]) == ["key:a:set", "key::delete-tree"]
+    assert objects("/v1/kv-apply?prefix=a/", {"Entries": [{"Key": "a/b"}, {"Key": "a/c", "Delete": True}]}) == ["key:a/b", "key:a/c"]
     assert objects("/v1/config", {"Kind": "service-resolver", "Name": "web"}) == ["service-resolver:web"]
     assert objects("/v1/query", {"Name": "q", "Service": {"Service": "web"}}, method="POST") == ["query:q", "service:web"]
     question = {"Target": "db", "ClientCertURI": "spiffe://a.consul/ns/default/dc/dc1/svc/web"}

@@ -43,6 +43,7 @@ FILES = {
     "ci.json": "{}",
     "ca.json": '{"Provider": "consul"}',
     "app.json": '[{"key": "a", "value": "MQ=="}]',
+    "app.yaml": "a: 1",
     "web.hcl": 'Kind = "service-resolver"\nName = "web"',
     **dict.fromkeys(("job.jwt", "token", "west.token", "backup.snap"), "x"),
 }

@@ -25,7 +25,7 @@ KEY = "AAAAAAAAAAAAAAAAAAAAAA=="  # of the gossip: there is none to speak to
 ROOT = "11111111-2222-3333-4444-555555555555"
 ACL = {"enabled": True, "default_policy": "deny", "tokens": {"initial_management": ROOT, "default": ROOT}}
 WRITING = {"/v1/kv/": 120, "/v1/txn": 60, "/v1/catalog/register": 60, "/v1/agent/service/register": 30, "/v1/agent/check/register": 20,
-           "/v1/session/create": 20, "/v1/query": 20}
+           "/v1/session/create": 20, "/v1/query": 20, "/v1/kv-apply": 30, "/v1/kv-history/tracked": 20, "/v1/kv-history/rollback": 15}
 READING = 5
 ENDLESS = {"/v1/agent/monitor", "/v1/agent/metrics/stream"}
 
@@ -102,6 +102,8 @@ class life:
         kind = {"/v1/session/create": "session", "/v1/query": "query"}.get(request.pattern)
         if kind and request.method != "GET" and answer.status == 200:
             self.fill.known[kind].append(answer.json()["ID"].encode())
+        if request.pattern == "/v1/kv-apply" and answer.status == 200 and answer.json()["Index"]:
+            self.fill.known["index"].append(answer.json()["Index"])
 
     def run(self, command):
         command.run(self.fill, self.agent)

@@ -70,9 +70,16 @@ def padded(agent, path, body, size):
     return agent.put(path, body.ljust(size))
 
 
+def planned(agent, **change):
+    return agent.put("/v1/kv-apply?prefix=plan/&dry-run", change)
+
+
 # The label, the limit, a request of a given size, and the refusal.
 CASES = [
     ("kv_key_bytes_max", 16384, lambda a, n: a.put("/v1/kv/" + "k" * n, "v"), 500, "16384 bytes"),
+    ("kv_change_keys_max", 50_000, lambda a, n: planned(a, Entries=[{"Key": f"plan/{i}"} for i in range(n)]), 413, "can have 50000"),
+    ("kv_change_message_bytes_max", 1024, lambda a, n: planned(a, Message="m" * n), 400, "1024 bytes"),
+    ("kv_tracked_prefix_bytes_max", 256, lambda a, n: a.put(f"/v1/kv-history/tracked?prefix={'p' * (n - 1)}/"), 400, "256 bytes"),
     ("txn_operations_max", 128, lambda a, n: a.put("/v1/txn", [{"KV": {"Verb": "set", "Key": "t"}}] * n), 413, "too many operations"),
     ("filter_bytes_max", 16384, lambda a, n: filtered(a, 'Node == "' + "x" * (n - 10) + '"'), 500, "16384 bytes"),
     ("filter_regexps_max", 64, lambda a, n: filtered(a, " or ".join(['Node matches "x"'] * n)), 500, "64 regular expressions"),

@@ -24,6 +24,7 @@ MIB = 1 << 20
 LIMITS = [
     ("PUT", "/v1/kv/a", MIB // 2),
     ("PUT", "/v1/txn", MIB // 2),
+    ("PUT", "/v1/kv-apply?prefix=a/", 16 * MIB),
     ("PUT", "/v1/config", 16 * MIB),
     ("PUT", "/v1/acl/policy", 16 * MIB),
     ("PUT", "/v1/catalog/register", 16 * MIB),

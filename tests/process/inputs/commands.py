@@ -6,6 +6,7 @@ import subprocess
 from inputs import bodies
 from inputs.acknowledged import LOOSE
 from inputs.fillings import to_json
+from inputs.routes import number_or_text, past_index
 from support.agent import BINARY
 
 
@@ -36,6 +37,22 @@ def loose_key(f):
 
 def key(f, _):
     return [loose_key(f)]
+
+
+def loose_scope(f, _):
+    return [LOOSE if f.chance(0.7) else loose_key(f)]
+
+
+def at_index(flag):
+    return lambda f, home: [flag + b"=" + number_or_text(past_index(f)), *loose_scope(f, home)]
+
+
+def kv_input(f, home):
+    """Nested JSON or YAML in a file, or an export on standard input."""
+    path = home / f.any_of(["given.json", "given.yaml", "given"])
+    yaml = b"%s: &x\n  %s: [%s, !!binary YWJj]\nz:\n  <<: *x\n" % (f.text(), f.text(), f.text())
+    path.write_bytes(f.text(to_json(f.pairs(f.pairs)), yaml))
+    return [b"-prefix=" + loose_scope(f, home)[0], f.any_of([os.fsencode(path), os.fsencode(path), b"-"])]
 
 
 def child_under_lock(f, _):
@@ -96,6 +113,8 @@ COMMANDS = {
     **{f"intention {name}": texts for name in ("check", "create", "delete", "get", "list", "match", "observed", "suggest", "why")},
     "join": lambda f, _: [f.closed], "keygen": texts, "keyring": texts,
     "kv delete": key, "kv export": key, "kv get": key, "kv import": lambda *_: [b"-"],
+    "kv apply": kv_input, "kv rollback": at_index(b"-to"), "kv diff": at_index(b"-change"), "kv history": loose_scope,
+    "kv track": loose_scope, "kv untrack": loose_scope, "kv purge": loose_scope,
     "kv put": lambda f, _: [loose_key(f), f.text(b"-", b"abc")],
     "leave": None,  # ends the agent, so it comes last: see test_every_input.py
     "lock": child_under_lock, "maint": texts, "members": texts, "monitor": texts,
@@ -123,7 +142,7 @@ COMMANDS = {
     "timeline": texts, "tls ca create": None, "tls cert create": None,  # write files where they are called: see test_tls.py
     "validate": file_of(configuration), "version": texts, "watch": watched,
 }
-VALUES = {b"prefix": loose_key,
+VALUES = {b"prefix": loose_key, b"at": lambda f: number_or_text(past_index(f)),
           b"token-file": lambda f: f.text().translate(None, b"./")}  # no directory: to read one ends the command
 
 
@@ -140,6 +159,8 @@ class command:
         f.begin_request()
         flags = [b"-" + flag + (b"=" + VALUES.get(flag, f.__class__.text)(f) if takes else b"")
                  for flag, takes in self.flags if f.chance(0.1)]
+        if any(flag.startswith(b"-watch-service=") for flag in flags):
+            flags.append(b"-for=10ms")  # the default is two minutes
         behind = COMMANDS[self.name](f, home)
         return [*self.name.split(), *(word.replace(b"\0", b"") for word in flags + behind)]
 

@@ -38,7 +38,7 @@ class fillings:
         self.random = random.Random(seed)
         self.closed = b"127.0.0.1:%d" % closed_port
         self.oddness = 0.0
-        self.known = {"session": [], "query": [], "service": [], "check": []}  # ids that were told
+        self.known = {"session": [], "query": [], "service": [], "check": [], "index": []}  # from earlier responses
 
     def begin_request(self):
         self.oddness = self.random.choice([0, 0, 0.02, 0.1, 0.3, 0.9])

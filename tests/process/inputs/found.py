@@ -36,6 +36,8 @@ def everything(agent):
     for entry in rows("/v1/kv/?recurse"):
         key = base64.b64decode(entry["KeyBytes"]) if "KeyBytes" in entry else entry["Key"].encode()
         found["key", key] = entry
+    for each in rows("/v1/kv-history/tracked"):  # not its changes: an expiring key may add one at any time
+        found["tracked prefix", each["Prefix"]] = (each["MaxAge"], each["MaxBytes"])
     for node in rows("/v1/catalog/nodes"):
         found["node", shown(node["Node"])] = node
     own = {kind: agent.get(f"/v1/agent/{kind}s").json() for kind in ("service", "check")}

@@ -45,14 +45,19 @@ def escaped(text):
 class route:
     """What is told by the path's end, by parameters of its own, and by the bodies of its methods."""
 
-    def __init__(self, tail=None, parameters="", **bodies_by_method):
+    def __init__(self, tail=None, parameters="", required=None, **bodies_by_method):
         self.tail = tail
+        self.required = required  # makes the parameters that a request cannot succeed without
         self.parameters = parameters.split()
         self.bodies = bodies_by_method
 
 
 def index(f):
     return f.number(0)
+
+
+def past_index(f):
+    return f.number(*f.known["index"][-5:] or [1])
 
 
 def filter_text(f):
@@ -79,9 +84,11 @@ PARAMETERS = {
     "patch": lambda f: f.text(b"true", b"false"), "deadline": lambda f: f.duration(b"1s"), "require-all": lambda f: f.text(b""),
     "max-last-known": lambda f: f.duration(b"1s"), "cluster": lambda f: f.text(b"00000000000000a1"),
     "hash": lambda f: f.text(), "after": lambda f: f.text(), "index": index, "wait": lambda f: f.duration(b"1ms", b"10ms"),
-    "kind": lambda f: f.text(b"check", b"session"), "since": lambda f: f.duration(b"10m", b"2026-01-02T03:04:05Z"),
+    "kind": lambda f: f.text(b"check", b"session", b"kv"), "since": lambda f: f.duration(b"10m", b"2026-01-02T03:04:05Z"),
     "source": lambda f: f.text(), "destination": lambda f: f.text(), "by": lambda f: f.text(b"source", b"destination"), "explain": lambda f: f.text(b""),
     "compile-dc": lambda f: f.text(b"dc2"), "check": lambda f: f.text(), "new": lambda f: f.text(b""),
+    "dry-run": lambda f: f.text(b"", b"false"), "to": past_index, "before": past_index,
+    "max-age": lambda f: f.duration(), "max-bytes": lambda f: f.number(1024, 1 << 20),
     "merge-central-config": lambda f: f.text(b""), "peer": lambda f: f.text(b""), "ns": lambda f: f.text(), "partition": lambda f: f.text(),
 }
 READ = "dc stale consistent max_stale index wait cached pretty near node-meta filter"
@@ -114,8 +121,40 @@ def intention(f):
     return {"SourceName": f.word(), "DestinationName": f.word(), "Action": f.word(b"allow", b"deny"), "Description": f.word(), "Meta": f.pairs()}
 
 
+def loose_scope(*indexes):
+    """Always under LOOSE, because an apply or a rollback changes keys that the request does not name."""
+    def parameters(f):
+        scope = (b"prefix", LOOSE + f.text(b"")) if f.chance(0.8) else (b"key", LOOSE + f.text())
+        return [scope, *((each, number_or_text(past_index(f))) for each in indexes if not f.odd())]
+
+    return parameters
+
+
+def tracked_prefix(f):
+    return [(b"prefix", f.text(LOOSE, LOOSE, LOOSE, b"a/", b""))]
+
+
+def change_options(f):
+    return f.each_of({"Force": f.flag, "Message": f.word, "Digest": lambda: f.word(b"", b"", b"0" * 64)})
+
+
+def kv_change(f):
+    def entry():
+        return {"Key": f.word(LOOSE + f.text()), **f.each_of({
+            "Value": lambda: f.word(b"YWJj", b"ZA=="), "Flags": f.number, "Delete": f.flag,
+            "ExpiresAt": lambda: f.word(b"2001-02-03T04:05:06Z", b"2200-01-01T00:00:00Z")})}
+
+    return {"Entries": f.several(entry), **f.each_of({"Prune": f.flag}), **change_options(f)}
+
+
 ROUTES = {
     "/v1/kv/": route(key, "flags cas ttl raw recurse keys separator limit after dc stale consistent index wait", PUT=value),
+    "/v1/kv-apply": route(None, "dc dry-run pretty", loose_scope(), PUT=kv_change),
+    "/v1/kv-history/rollback": route(None, "dc dry-run pretty", loose_scope(b"to"), PUT=change_options),
+    "/v1/kv-history/tracked": route(None, READ + " max-age max-bytes", tracked_prefix),
+    "/v1/kv-history/changes": route(None, READ + " limit after before", loose_scope()),
+    "/v1/kv-history/diff": route(None, READ + " to", loose_scope(b"from")),
+    "/v1/kv-history/values": route(None, READ, loose_scope(b"at")),
 
     "/v1/catalog/register": route(PUT=bodies.registration),
     "/v1/catalog/deregister": route(PUT=bodies.deregistration),
@@ -301,6 +340,7 @@ def make_request(f, pattern, methods):
     tail = known.tail(f) if known.tail and pattern.endswith("/") else b""
     makers = [(each, PARAMETERS[each]) for each in known.parameters]  # a missing one fails with any seed
     query = [(each.encode(), number_or_text(make(f))) for each, make in makers if f.chance(0.15)]
+    query += known.required(f) if known.required else []
     if f.odd():
         query.append((f.text(), f.text()))
     if pattern == "/v1/kv/" and method == "PUT" and f.chance(0.1):

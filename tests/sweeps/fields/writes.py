@@ -8,6 +8,8 @@ from sweeps.fields.server import MANAGEMENT
 
 NOT_IN_CONSUL_1_14 = {
     "PUT /v1/acl/bootstrap",  # it reads no body
+    "PUT /v1/kv-apply",
+    "PUT /v1/kv-history/rollback",
     "PUT /v1/agent/service/update/{id}",
     "POST /v1/acl/templated-policy/preview/{name}",
     "PUT /v1/acl/tokenless-agents",
