@@ -1,4 +1,5 @@
 """What a release stored opens whole. Each archive is the data directory of a server that this release left behind."""
+import base64
 import json
 import pathlib
 import tarfile
@@ -63,7 +64,7 @@ def expect_all_that_was_stored(server):
     assert [each["Name"] for each in server.get("/v1/query").json()] == ["nearest-web"]
 
 
-@pytest.mark.parametrize("archive", ["format_1", "format_2", "state_format_2", "state_format_3", "state_format_4"])
+@pytest.mark.parametrize("archive", ["format_1", "format_2", "state_format_2", "state_format_3", "state_format_4", "state_format_5"])
 def test_opens_whole(server_on, archive):
     server = server_on(archive)
     expect_all_that_was_stored(server)
@@ -176,3 +177,47 @@ def test_a_snapshot_of_0_12_0_is_restored(server_on):
     assert server.put("/v1/operator/upgrade/finalize").status == 200  # for its session check
     assert server.put("/v1/snapshot", (RELEASES / "release_0_12_0.snap").read_bytes()).status == 200
     expect_the_state_of_0_12_0(server)
+
+
+def expect_the_history_of_state_format_5(server):
+    """release_0_12_0, finalized by 0.13.0: the first two changes of conf/ are in its Raft snapshot, and the others follow in its log.
+    Their max-age is the longest allowed, and ends in December 2036."""
+    expect_the_state_of_0_12_0(server)
+    [tracking] = server.get("/v1/kv-history/tracked").json()
+    assert (tracking["Prefix"], tracking["MaxBytes"]) == ("conf/", 1 << 20)
+    changes = [each for each in server.get("/v1/kv-history/changes?prefix=conf/").json()["Changes"] if each["Kind"] != "restore"][::-1]
+    assert [(each["Kind"], each["Message"], [(key["Key"], key["Action"]) for key in each["Keys"]]) for each in changes] == [
+        ("apply", "first", [("conf/a", "created"), ("conf/b", "created")]),
+        ("write", "", [("conf/a", "updated")]),
+        ("apply", "second", [("conf/b", "deleted"), ("conf/c", "created")]),
+        ("rollback", "undo", [("conf/a", "updated"), ("conf/b", "created"), ("conf/c", "deleted")]),
+    ]
+    assert changes[-1]["RollbackTo"] == changes[0]["Index"]
+
+    def values(path):
+        return {each["Key"]: (base64.b64decode(each["Value"]), each["Flags"]) for each in server.get(path).json()}
+
+    first = {"conf/a": (b"1", 0), "conf/b": (b"\xff", 7)}
+    assert [values(f"/v1/kv-history/values?prefix=conf/&at={each['Index']}") for each in changes] == [
+        first,
+        first | {"conf/a": (b"2", 0)},
+        {"conf/a": (b"2", 0), "conf/c": (b"3", 0)},
+        first,
+    ]
+    assert values("/v1/kv/conf/?recurse") == first
+
+
+def test_state_format_5_opens_with_its_history(server_on):
+    server = server_on("state_format_5")
+    expect_the_history_of_state_format_5(server)
+    server.kill()
+    server.start()
+    expect_the_history_of_state_format_5(server)
+    assert server.get("/v1/operator/upgrade/status").json()["FeatureLevel"] == 9
+
+
+def test_a_snapshot_of_state_format_5_is_restored_with_its_history(server_on):
+    server = server_on("release_0_12_0")
+    assert server.put("/v1/operator/upgrade/finalize").status == 200
+    assert server.put("/v1/snapshot", (RELEASES / "state_format_5.snap").read_bytes()).status == 200
+    expect_the_history_of_state_format_5(server)

@@ -10,18 +10,40 @@ from support.access import DENY, ROOT, ask, run, token_for
 from support.agent import wait_for
 from support.command import command
 from support.datacenter import datacenter, voters
-from support.upgrades import FINALIZE, STATUS, check_level_8_is_refused, check_level_8_works, level_8_snapshot, level_and_rollback, refusal
+from support.upgrades import (
+    FINALIZE,
+    HISTORY_TABLES,
+    STATUS,
+    check_level_8_is_refused,
+    check_level_8_works,
+    check_level_9_is_refused,
+    check_level_9_works,
+    level_8_snapshot,
+    level_9_snapshot,
+    level_and_rollback,
+    refusal,
+    tables_of,
+)
 
 pytestmark = pytest.mark.safety
 
 RELEASES = pathlib.Path(__file__).resolve().parents[1] / "data" / "releases"
 
 
+def server_on(agents, archive, folder):
+    with tarfile.open(RELEASES / f"{archive}.tar.gz") as stored:
+        stored.extractall(folder)
+    return agents(data_dir=folder)
+
+
 @pytest.fixture
 def upgraded(agents, tmp_path):
-    with tarfile.open(RELEASES / "release_0_11_0.tar.gz") as stored:
-        stored.extractall(tmp_path / "data")
-    return agents(data_dir=tmp_path / "data")
+    return server_on(agents, "release_0_11_0", tmp_path / "data")
+
+
+@pytest.fixture
+def at_level_8(agents, tmp_path):
+    return server_on(agents, "release_0_12_0", tmp_path / "data")
 
 
 def joining(server):
@@ -38,11 +60,12 @@ def recover_alone(server):
 def test_only_finalizing_changes_the_level(agents, upgraded):
     old_snapshot, new_snapshot = (RELEASES / "release_0_11_0.snap").read_bytes(), level_8_snapshot(agents)
     check_level_8_is_refused(upgraded, new_snapshot)
+    check_level_9_is_refused(upgraded, level_9_snapshot(agents))
     assert upgraded.get("/v1/kv/app/12?raw").text == "value 12"
     assert upgraded.put("/v1/snapshot", old_snapshot).status == 200
     recover_alone(upgraded)
     assert run(upgraded, "operator upgrade status").stdout.splitlines() == [
-        "Feature level: 7 (latest: 8)",
+        "Feature level: 7 (latest: 9)",
         "Rollback:      possible",
         "Finalize:      ready",
         "",
@@ -53,11 +76,60 @@ def test_only_finalizing_changes_the_level(agents, upgraded):
     for _ in range(2):
         assert run(upgraded, "operator upgrade finalize").returncode == 0
         check_level_8_works(upgraded)
+        check_level_9_works(upgraded)
     for snapshot in (new_snapshot, old_snapshot):
         assert upgraded.put("/v1/snapshot", snapshot).status == 200
     recover_alone(upgraded)
-    assert level_and_rollback(upgraded) == (8, "impossible")
+    assert level_and_rollback(upgraded) == (9, "impossible")
     check_level_8_works(upgraded)
+    check_level_9_works(upgraded)
+
+
+def test_kv_history_waits_for_finalizing_after_0_12_0(agents, at_level_8):
+    server, with_history = at_level_8, level_9_snapshot(agents)
+    check_level_8_works(server)
+    check_level_9_is_refused(server, with_history)
+    assert server.get("/v1/kv/by?raw").text == "0.12.0" and server.get("/v1/kv/level9/a").status == 404
+    assert server.get("/v1/kv-history/tracked").json() == []
+    for done in (run(server, "kv track", "app/"), run(server, "kv apply", "-prefix=app/", "-", input="new: 1")):
+        assert done.returncode == 1 and "troupe operator upgrade finalize" in done.stderr, done.stderr
+    recover_alone(server)
+    assert run(server, "operator upgrade status").stdout.splitlines()[:3] == [
+        "Feature level: 8 (latest: 9)",
+        "Rollback:      possible",
+        "Finalize:      ready",
+    ]
+
+    assert run(server, "operator upgrade finalize").returncode == 0
+    assert level_and_rollback(server) == (9, "impossible")
+    assert server.put("/v1/snapshot", with_history).status == 200
+    assert [each["Prefix"] for each in server.get("/v1/kv-history/tracked").json()] == ["level9/"]
+    assert server.put("/v1/snapshot", (RELEASES / "release_0_12_0.snap").read_bytes()).status == 200
+    assert server.get("/v1/kv-history/tracked").json() == []
+    check_level_9_works(server)
+
+
+def test_a_snapshot_has_the_tables_of_0_12_0_until_a_prefix_is_tracked(agents, at_level_8):
+    """0.12.0 refuses a snapshot that lists a table which it does not know, even an empty one."""
+
+    def saved_tables():
+        return tables_of(at_level_8.get("/v1/snapshot").body)
+
+    old_tables = tables_of((RELEASES / "release_0_12_0.snap").read_bytes())
+    assert HISTORY_TABLES.isdisjoint(old_tables)
+    check_level_9_is_refused(at_level_8, level_9_snapshot(agents))
+    assert saved_tables() == old_tables
+    assert at_level_8.put(FINALIZE).status == 200
+    assert saved_tables() == old_tables
+    check_level_9_works(at_level_8)
+    assert set(saved_tables()) == {*old_tables, *HISTORY_TABLES}
+    assert run(at_level_8, "kv untrack", "level9/").returncode == 0
+    assert saved_tables() == old_tables
+
+
+def test_a_snapshot_of_level_9_without_history_is_restored_before_finalizing(agents, at_level_8):
+    assert at_level_8.put("/v1/snapshot", level_8_snapshot(agents)).status == 200
+    assert level_and_rollback(at_level_8) == (8, "possible")
 
 
 def test_a_server_that_is_down_blocks_finalizing(agents, upgraded):
@@ -72,18 +144,22 @@ def test_a_server_that_is_down_blocks_finalizing(agents, upgraded):
     replica.start()
     wait_for(lambda: replica.put(FINALIZE).status == 200, what="finalizing through a follower")
     check_level_8_works(replica)
+    check_level_9_works(replica)
 
 
 def test_a_new_cluster_keeps_its_level_while_a_server_is_down_and_after_its_removal(agents):
     three = datacenter(agents, {"cleanup_dead_servers": False}, performance={"raft_multiplier": 1})
     check_level_8_works(three.client)
+    check_level_9_works(three.client)
     lost = wait_for(three.leader)
     three.servers[lost].kill()
     wait_for(lambda: three.client.put("/v1/kv/a", "1").status == 200, what="a new leader")
     check_level_8_works(three.client)
+    check_level_9_works(three.client)
     assert three.client.put(FINALIZE).status == 200
     wait_for(lambda: three.client.put(f"/v1/agent/force-leave/{lost}") and lost not in voters(three.client), every=0.2)
     check_level_8_works(three.client)
+    check_level_9_works(three.client)
 
 
 def test_clients_are_listed_with_node_read(agents):

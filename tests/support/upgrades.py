@@ -1,5 +1,9 @@
 """The routes of an upgrade, and the requests that need it finalized."""
 
+import io
+import json
+import tarfile
+
 from support.access import ROOT, ask
 
 STATUS = "/v1/operator/upgrade/status"
@@ -10,6 +14,11 @@ LEVEL_8_REQUESTS = {
     "/v1/txn": [{"Check": {"Verb": "set", "Check": SESSION_CHECK}}],
     "/v1/operator/cluster/adopt": None,
 }
+LEVEL_9_REQUESTS = {
+    "/v1/kv-history/tracked?prefix=level9/": None,
+    "/v1/kv-apply?prefix=level9/": {"Entries": [{"Key": "level9/a", "Value": "MQ=="}]},
+}
+HISTORY_TABLES = {"kv_tracked", "kv_history"}
 
 
 def refusal(agent, path, reason, body=None):
@@ -36,6 +45,33 @@ def level_8_snapshot(agents):
     snapshot = server.get("/v1/snapshot").body
     server.kill()
     return snapshot
+
+
+def check_level_9_is_refused(agent, snapshot):
+    for path, body in {**LEVEL_9_REQUESTS, "/v1/snapshot": snapshot}.items():
+        assert "troupe operator upgrade finalize" in refusal(agent, path, "upgrade_not_finalized", body)
+
+
+def check_level_9_works(agent):
+    for path, body in LEVEL_9_REQUESTS.items():
+        response = ask(agent, "PUT", path, ROOT, body)
+        assert response.status == 200, response.text
+    changes = ask(agent, "GET", "/v1/kv-history/changes?key=level9/a", ROOT).json()["Changes"]
+    assert "apply" in [change["Kind"] for change in changes]
+
+
+def level_9_snapshot(agents):
+    """Of a new cluster, with history."""
+    server = agents()
+    check_level_9_works(server)
+    snapshot = server.get("/v1/snapshot").body
+    server.kill()
+    return snapshot
+
+
+def tables_of(snapshot):
+    with tarfile.open(fileobj=io.BytesIO(snapshot)) as archive:
+        return [table["Name"] for table in json.load(archive.extractfile("meta.json"))["Tables"]]
 
 
 def level_and_rollback(agent):

@@ -13,7 +13,20 @@ from support.mesh_traffic import wait_for_ca
 from support.peering import generate_token, own_ports
 from support.problems import all_clear, problem
 from support.sites import site
-from support.upgrades import FINALIZE, STATUS, check_level_8_is_refused, check_level_8_works, level_8_snapshot, level_and_rollback, refusal
+from support.upgrades import (
+    FINALIZE,
+    HISTORY_TABLES,
+    STATUS,
+    check_level_8_is_refused,
+    check_level_8_works,
+    check_level_9_is_refused,
+    check_level_9_works,
+    level_8_snapshot,
+    level_9_snapshot,
+    level_and_rollback,
+    refusal,
+    tables_of,
+)
 from upgrade.cluster import SECONDS, Cluster, eventually, read, write
 from upgrade.load import Load
 from upgrade.old_release import BEFORE_LEVEL_8, RELEASES, old_agent
@@ -88,6 +101,7 @@ def test_nothing_is_lost_under_load(cluster, leader):
             load.wait_for_progress()
         write(cluster.client, FINALIZE)
         check_level_8_works(cluster.client)
+        check_level_9_works(cluster.client)
 
 
 @pytest.mark.parametrize("how", [signal.SIGTERM, signal.SIGKILL], ids=["stopped", "killed"])
@@ -101,8 +115,9 @@ def test_nothing_is_lost_forward_back_and_forward_again(agents, release, how):
                 load.wait_for_progress()
             check_state_hashes(cluster)
             assert all(any(node.data_dir.glob("snapshots/*.snapshot")) for node in cluster.servers.values())
-        assert level_and_rollback(cluster.client) == ((7, "possible") if release in BEFORE_LEVEL_8 else (8, "impossible"))
+        assert level_and_rollback(cluster.client) == (7 if release in BEFORE_LEVEL_8 else 8, "possible")
         write(cluster.client, FINALIZE)
+        assert level_and_rollback(cluster.client) == (9, "impossible")
 
 
 @pytest.mark.parametrize("how", [signal.SIGTERM, signal.SIGKILL], ids=["stopped", "killed"])
@@ -155,7 +170,7 @@ def check_needs_a_newer_version(server):
 
 
 @pytest.mark.parametrize("source", ["log", "snapshot"])
-@pytest.mark.parametrize("release", BEFORE_LEVEL_8)
+@pytest.mark.parametrize("release", RELEASES)
 def test_an_old_server_that_joins_a_finalized_cluster_stops_without_a_vote(agents, release, source):
     dc = site(agents, "dc1")
     server = dc.server(config=FREQUENT_SNAPSHOTS)
@@ -165,13 +180,14 @@ def test_an_old_server_that_joins_a_finalized_cluster_stops_without_a_vote(agent
     check_needs_a_newer_version(old)
     assert voters(server) == ["dc1-s1"]
     check_level_8_works(server)
+    check_level_9_works(server)
     old.command[0] = BINARY
     old.start()
     wait_for(lambda: len(voters(server)) == 2, SECONDS, what="the upgraded server's vote")
 
 
 @pytest.mark.parametrize("old_id", "0f")
-@pytest.mark.parametrize("release", BEFORE_LEVEL_8)
+@pytest.mark.parametrize("release", RELEASES)
 def test_a_cluster_that_bootstraps_with_an_old_server_is_not_finalized(agents, release, old_id):
     """The server with the lower ID bootstraps."""
     dc = site(agents, "dc1")
@@ -179,7 +195,9 @@ def test_a_cluster_that_bootstraps_with_an_old_server_is_not_finalized(agents, r
     old = dc.server(f"-node-id={old_id}{ROOT[1:]}", expect=2, binary=str(old_agent(release)))
     assert write(old, "/v1/kv/a", "1") is True
     assert f"dc1-s2 runs {release}" in refusal(server, FINALIZE, "servers_not_upgraded")
-    refusal(server, "/v1/operator/cluster/adopt", "upgrade_not_finalized")
+    if release in BEFORE_LEVEL_8:
+        refusal(server, "/v1/operator/cluster/adopt", "upgrade_not_finalized")
+    refusal(server, "/v1/kv-history/tracked?prefix=app/", "upgrade_not_finalized")
 
 
 def check_mesh_is_refused(cluster):
@@ -254,6 +272,94 @@ def test_new_features_wait_for_finalizing_and_that_for_the_last_server(agents, c
     check_needs_a_newer_version(node)
 
 
+@pytest.mark.parametrize("release", ["0.12.0"])
+def test_kv_history_waits_for_finalizing_and_that_for_the_last_server(agents, cluster):
+    snapshot = level_9_snapshot(agents)
+    *early, last = upgrade_order(cluster, "last")
+    for name in [*early, "c1", last]:
+        cluster.upgrade(name)
+    check_level_9_is_refused(cluster.client, snapshot)
+    assert level_and_rollback(cluster.client) == (8, "possible")
+
+    cluster.roll_back(last)
+    wait_for(lambda: has_new_leader(cluster, last), SECONDS, what="an upgraded leader")
+    check_level_9_is_refused(cluster.client, snapshot)
+    assert f"{last} runs 0.12.0" in refusal(cluster.client, FINALIZE, "servers_not_upgraded")
+    # At level 9 the leader would add the author to this entry.
+    assert write(cluster.client, "/v1/kv/level9/mixed", "1") is True
+    cluster.wait_until_healthy()
+    eventually(lambda: check_servers_agree(cluster), "the same state in both versions")
+    # Only servers of one version compare their hashes. This covers what the old one has applied.
+    cluster.upgrade(last)
+    check_state_hashes(cluster)
+
+    write(cluster.client, FINALIZE)
+    check_level_9_works(cluster.client)
+    check_state_hashes(cluster)
+    node = cluster.servers[last]
+    node.stop(seconds=SECONDS)
+    node.command[0] = cluster.old_binary
+    node.start(wait=False)
+    check_needs_a_newer_version(node)
+
+
+@pytest.mark.parametrize("release", ["0.12.0"])
+def test_kv_history_is_refused_under_an_old_leader_and_the_rollback_stays_possible(agents, cluster):
+    snapshot = level_9_snapshot(agents)
+    *early, last = upgrade_order(cluster, "last")
+    for name in [*early, "c1"]:
+        cluster.upgrade(name)
+    assert cluster.leader() == last
+    check_level_9_is_refused(cluster.client, snapshot)
+    for name in early:
+        cluster.roll_back(name)
+    eventually(lambda: check_servers_agree(cluster), "the same state on all servers")
+
+
+@pytest.mark.parametrize("how", [signal.SIGTERM, signal.SIGKILL], ids=["stopped", "killed"])
+@pytest.mark.parametrize("release", ["0.12.0"])
+def test_0_12_0_opens_the_data_until_finalizing_and_the_snapshots_without_history(agents, release, how):
+    """A sole server has no peer to repair it from."""
+    old = str(old_agent(release))
+    server = agents(binary=old, config=DENY)
+
+    def switch_to(binary, wait=True):
+        server.stop(how)
+        server.command[0] = binary
+        server.start(wait)
+
+    def saved():
+        return ask(server, "GET", "/v1/snapshot", ROOT).body
+
+    def check_old_restores(snapshot):
+        assert HISTORY_TABLES.isdisjoint(tables_of(snapshot))
+        restored = agents(binary=old)
+        assert restored.put("/v1/snapshot", snapshot).status == 200
+        assert restored.get("/v1/kv/by?raw").text == "0.13.0"
+
+    eventually(lambda: read(server, CA), "the management token")
+    switch_to(BINARY)
+    write(server, "/v1/kv/by", "0.13.0")
+    check_level_9_is_refused(server, level_9_snapshot(agents))
+    check_old_restores(saved())
+    switch_to(old)
+    assert read(server, "/v1/kv/?keys") == ["by"]
+    switch_to(BINARY)
+    assert level_and_rollback(server) == (8, "possible")
+
+    write(server, FINALIZE)
+    check_old_restores(saved())
+    switch_to(old, wait=False)
+    check_needs_a_newer_version(server)
+    switch_to(BINARY)
+    check_level_9_works(server)
+    assert read(server, "/v1/kv/?keys") == ["by", "level9/a"]
+    assert not (server.data_dir / "damaged").exists()
+    other = agents(binary=old)
+    assert other.put("/v1/snapshot", saved()).status >= 400
+    assert other.get("/v1/kv/by").status == 404
+
+
 @pytest.mark.parametrize("release", ["0.11.0"])
 def test_the_new_cli_deletes_no_other_key_through_an_old_agent(cluster):
     write(cluster.client, "/v1/txn", [{"KV": {"Verb": "set", "Key": key}} for key in ("a//b", "a/b", "c")])
@@ -315,7 +421,7 @@ def test_the_problem_list_follows_the_upgrade(cluster, release):
         cluster.upgrade(name)
     if release in BEFORE_LEVEL_8:
         problem(cluster.servers[first], "agent_version", Node="c1")
-        problem(cluster.servers[first], "upgrade", Title="The upgrade is not finalized")
+    problem(cluster.servers[first], "upgrade", Title="The upgrade is not finalized")
     cluster.upgrade("c1")
     write(cluster.client, FINALIZE)
     all_clear(cluster.client)

@@ -13,10 +13,11 @@ from faults.chaos.availability import wait_for_redundancy
 from faults.chaos.injection import dropping, full_disk, killed, paused, resume_replication, saved, slow_disk, using
 from faults.chaos.lost_writes import losing_writes
 from faults.chaos.problems import wait_until_listed
+from faults.chaos.topology import last_release
 from faults.chaos.workers import Worker, running, suspended
 from faults.frozen_disk import ext4_disk, frozen
 from support.agent import BINARY, wait_for
-from upgrade.old_release import RELEASES, old_agent
+from support.upgrades import STATUS
 
 
 def data_of(node):
@@ -240,10 +241,14 @@ def lead_from_old_disk(run, node, others):
 def mix_versions(run, node, fault):
     """A server and a client agent go back to the last release. Then the quorum needs that server."""
     servers, client = run.topology.servers_beside(node), run.topology.datacenters[node.datacenter].nodes[-1]
-    for binary in (old_agent(list(RELEASES)[-1]), BINARY):
+    status = retry(servers, "GET", STATUS, until=lambda got: got.status == 200 and got.json()["Rollback"] != "unknown").json()
+    # An earlier rebuild or start from a snapshot has finalized the datacenter. Then only the client can go back.
+    switched = [node, client] if status["Rollback"] == "possible" else [client]
+    for binary in (last_release(), BINARY):
         start = run.history.now()
-        with killed(run, [node, client]):
-            node.binary = client.binary = binary
+        with killed(run, switched):
+            for each in switched:
+                each.binary = binary
         wait_for_redundancy(servers)
         run.topology.wait_for_traffic()
         run.history.record("unhealthy", start, client.label, subject=client.application.id, value=True)

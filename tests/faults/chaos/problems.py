@@ -33,7 +33,9 @@ def watchers(node, history):
         start, response = history.now(), lists.get(PATH)
         if response.status != 200:
             return
-        listed = {(each["Kind"], each.get("Subject")) for each in response.json()["Problems"] if not is_intended(each)}
+        # A datacenter may be unfinalized for the whole run, which must not count as the report of a failure.
+        found = [each for each in response.json()["Problems"] if each["Title"] != "The upgrade is not finalized"]
+        listed = {(each["Kind"], each.get("Subject")) for each in found if not is_intended(each)}
         history.record("problems", start, node.label, "server" if node.is_server else "client", value=listed)
 
         if not listed and not is_served:  # the periodic reads may miss the time between two outages

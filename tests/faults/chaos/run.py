@@ -45,6 +45,7 @@ class Run:
                     self.wait_until_stable()
                 self.topology.wait_for_exclusions_to_end()
                 self.peer.wait_for_imports()
+                self.topology.finalize()
                 problems.wait_until_empty(self.topology)
                 self.verdicts.append(self.writes.verdict())
         except Exception:  # the history so far often has the cause
@@ -57,7 +58,7 @@ class Run:
 
     def start(self, cleanup):
         self.topology = Topology(self.home, cleanup, exclude_unresponsive_nodes=self.seed % 2 == 1)
-        self.topology.start()
+        self.topology.start(unfinalized={fault.datacenter for each in self.episodes for fault in each if fault.kind == "mix_versions"})
         self.revocations = Revocations(self.topology, self.history, self.seconds)
         discovery = Discovery(self.topology, self.history, self.seconds)
         self.peer = Peer(self.topology, discovery)

@@ -11,10 +11,12 @@ from faults.chaos.api import RECOVERY_SECONDS, Api, retry
 from faults.chaos.schedule import CLIENTS
 from faults.cluster import LOCKED, datacenter, line
 from support.access import ROOT
-from support.agent import wait_for
+from support.agent import BINARY, wait_for
 from support.certificates import CA, certificate
 from support.envoy_mesh import EnvoyMesh
 from support.mesh_traffic import Mesh, caller_of
+from support.upgrades import FINALIZE
+from upgrade.old_release import RELEASES, old_agent
 
 DNS_PORT = 8600
 NETWORKS = {"dc1": "10.77.1", "dc2": "10.77.2"}
@@ -38,6 +40,10 @@ SERVER_SETTINGS = {
     "raft_snapshot_interval": "5s",
     "raft_trailing_logs": 50,
 }
+
+
+def last_release():
+    return old_agent(list(RELEASES)[-1])
 
 
 def configure(node, ca):
@@ -68,10 +74,19 @@ class Topology:
         self.clients = [node for node in self.nodes if not node.is_server]
         self.primary = self.datacenters["dc1"]
 
-    def start(self):
+    def start(self, unfinalized=()):
+        """The datacenters in `unfinalized` bootstrap with one server of the last release, and so keep its feature level."""
+        older = [self.datacenters[name].servers[0] for name in unfinalized]
+        for node in older:
+            node.binary = last_release()
         for node in self.nodes:
             node.start()
         self.wait_for_agents()
+        for node in older:
+            node.kill()
+            node.binary = BINARY
+            node.start()
+            self.wait_for_agents()
         for node, service in zip(self.clients, SERVICES, strict=True):
             self.start_service(node, *service)
 
@@ -150,6 +165,10 @@ class Topology:
         for each in self.datacenters.values():
             retry(each.servers, "GET", "/v1/operator/autopilot/health", until=has_three_voters)
             each.wait_until_whole(RECOVERY_SECONDS)
+
+    def finalize(self):
+        for each in self.datacenters.values():
+            retry(each.servers, "PUT", FINALIZE)
 
     def wait_for_exclusions_to_end(self):
         for each in self.datacenters.values():
