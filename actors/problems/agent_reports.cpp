@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "actors/problems/problem_list.hpp"
+#include "messages/cluster/consul_member.hpp"
 #include "messages/cluster/feature_level.hpp"
 
 namespace troupe::actors::problems {
@@ -20,9 +21,9 @@ m::Problem overflow(const std::string& node) {
 
 m::Problem silent_agent(const m::Member& member) {
   const auto& node = member.name();
+  const auto* program = m::runs_consul(member) ? " runs Consul" : " predates 0.12.0";
   if (!member.tags().contains(m::troupe_version_tag))
-    return make_problem(
-        {"agent_version", warning, "The agent on " + node + " predates 0.12.0", {}, node});
+    return make_problem({"agent_version", warning, "The agent on " + node + program, {}, node});
   return make_problem({.kind = "agent_silent",
                        .severity = unknown,
                        .title = "The agent on " + node + " does not report to the leader",

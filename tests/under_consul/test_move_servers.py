@@ -11,7 +11,7 @@ import pytest
 from faults.workload import workload
 from support.access import ROOT, ask
 from support.agent import BINARY
-from under_consul.cluster import CONSUL, eventually
+from under_consul.cluster import CONSUL, TIMEOUT, eventually
 from under_consul.switch import active_root, holding_client, kill_command, repeating, resolves, switch_servers, verify_leaf, wait_for_voters
 
 pytestmark = pytest.mark.consul
@@ -51,6 +51,32 @@ def test_three_round_trips_lose_no_write_lock_revocation_or_dns_query(clusters, 
     load.check_acknowledged(clients)
     load.check_indexes()
     print(load.check_linearizable(tmp_path), load.count("answered"), "responses;", len(lookups), "DNS queries;", load.errors)
+
+
+def test_mistakes_during_a_switch_lose_no_write(clusters):
+    dc = clusters(servers=3)
+    leader, early, final = dc.leader(), dc.folder / "early.snap", dc.folder / "final.snap"
+    wait_for_voters(dc)
+    dc.api("PUT", "kv/first", "1")
+    assert leader.cli(CONSUL, "snapshot", "save", early).returncode == 0
+    with repeating(lambda: ask(leader, "PUT", "/v1/kv/busy", ROOT, "1").status):  # its log gets entries that never commit
+        done = leader.cli(BINARY, "migrate", "save", f"-stop={kill_command(dc)}", final)
+        assert done.returncode == 0, done.stdout + done.stderr
+    for each in dc.servers:
+        each.process.wait(TIMEOUT)
+        each.run(BINARY, f"-bootstrap-snapshot={early}", wait=False)
+        assert each.process.wait(TIMEOUT) == 1 and "accept the loss" in each.log_text()
+    for each in dc.servers[:2]:
+        each.run(BINARY, f"-bootstrap-snapshot={final}", wait=False)
+        eventually((each.data_dir / "raft").is_file, "the takeover")
+        each.run(CONSUL, wait=False)  # as an unchanged unit would after a reboot
+        assert each.process.wait(TIMEOUT) == 1 and "raft: not a directory" in each.log_text()
+    for each in dc.servers[:2]:
+        subprocess.run("rm raft && mv consul-raft-1 raft", shell=True, cwd=each.data_dir, check=True)
+    for each in dc.servers:
+        each.run(CONSUL, wait=False)
+    wait_for_voters(dc)
+    assert dc.api("GET", "kv/busy")
 
 
 def test_a_single_server_moves_both_ways_and_passes_verify(clusters):
@@ -117,6 +143,10 @@ def test_check_finds_what_would_stop_the_next_step(clusters, tmp_path):
     eventually(lambda: "Clients of dc1: 0 on Consul, 1 on troupe" in check(), "the client's new tags")
     switch_servers(dc)
     assert "which has moved" in check()
+    (server.data_dir / "raft").rename(tmp_path / "raft")
+    (server.data_dir / "consul-raft-1").rename(server.data_dir / "raft")
+    assert "an earlier Consul server" in server.cli(BINARY, "migrate", "save", "-stop=false", tmp_path / "back.snap").stdout
+    (server.data_dir / "raft").rename(server.data_dir / "consul-raft-1")
     assert "Consul would not start" in check("-consul-version=1.14", default_intention_policy="deny")
     server.api("POST", "query", {"Name": "a", "Template": {"Type": "name_prefix_match", "Regexp": "a\\C"}, "Service": {"Service": "a"}})
     assert "[blocker] loss: Query templates" in check("-consul-version=1.14")

@@ -2,6 +2,7 @@
 
 import json
 import os
+import pathlib
 import shutil
 import signal
 import subprocess
@@ -9,6 +10,7 @@ import tarfile
 
 import pytest
 
+from process.conftest import agents  # noqa: F401
 from support.access import ROOT, ask
 from support.agent import BINARY
 from under_consul.cluster import CONSUL, TIMEOUT, eventually
@@ -79,7 +81,7 @@ def test_a_save_fails_if_it_may_not_be_final(clusters, tmp_path, binary, mishap)
     leader = dc.leader()
     command = [BINARY, "migrate", "save", f"-http-addr=127.0.0.1:{leader.port}", f"-token={ROOT}", tmp_path / "final.snap"]
     with subprocess.Popen(command, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True) as save:
-        line = next(each for each in save.stdout if not each.startswith("Reading"))
+        line = next(each for each in save.stdout if not each.startswith(("Reading", "If this is interrupted")))
         (first,) = (each for each in dc.servers if line.startswith(f"Stop the server {each.name} "))
         if "started" in mishap:
             first.kill()
@@ -95,6 +97,51 @@ def test_a_save_fails_if_it_may_not_be_final(clusters, tmp_path, binary, mishap)
     assert not list(tmp_path.glob("final.snap*"))
     wait_for_voters(dc)
     stop_and_save(dc, tmp_path / "final.snap")
+
+
+def test_a_killed_save_leaves_no_file_and_can_be_repeated(clusters, tmp_path):
+    dc = three_servers(clusters, BINARY)
+    leader = dc.leader()
+    stop = f"if [ $1 = {leader.name} ]; then kill -KILL $(ps -o ppid= $PPID); else {kill_command(dc)}; fi"
+    assert leader.cli(BINARY, "migrate", "save", f"-stop={stop}", tmp_path / "final.snap").returncode == -signal.SIGKILL
+    assert not list(tmp_path.iterdir())
+    for each in dc.servers:
+        if each is not leader:
+            each.process.wait(TIMEOUT)
+            each.run(BINARY, wait=False)
+    wait_for_voters(dc)
+    stop_and_save(dc, tmp_path / "final.snap")
+
+
+def test_a_save_does_not_take_a_blocked_server_for_stopped(clusters, tmp_path):
+    dc = clusters(servers=3, binary=BINARY, config={"gossip_lan": {"suspicion_mult": 100}, "performance": {"raft_multiplier": 10}})
+    wait_for_voters(dc)
+    leader = dc.leader()
+    follower = next(each for each in dc.servers if each is not leader)
+    follower.kill()  # to the command, this is as a firewall's rejection while gossip lists it
+    done = leader.cli(BINARY, "migrate", "save", "-force", f"-stop={kill_command(dc)}", tmp_path / "final.snap")
+    assert done.returncode == 1 and f"{follower.name} refuses connections" in done.stderr and len(dc.running()) == 2
+
+
+def test_a_follower_refuses_a_snapshot_that_is_older_than_its_consul_log(agents, tmp_path):  # noqa: F811
+    """The archive has the Raft folder of a Consul follower, and two snapshots of its leader."""
+    with tarfile.open(pathlib.Path(__file__).parents[1] / "data/consul/follower-1.14.11.tar.gz") as archive:
+        archive.extractall(tmp_path)
+
+    def start(snapshot):
+        return agents(f"-bootstrap-snapshot={tmp_path / snapshot}", data_dir=tmp_path / "data", wait=False)
+
+    refused = start("early.snap")
+    assert refused.process.wait(TIMEOUT) == 1 and "accept the loss" in refused.log_text()
+    server = start("final.snap")
+    eventually(lambda: server.get("/v1/kv/last").status == 200, "the data")
+    assert (tmp_path / "data/raft").is_file() and "cannot read Consul's log" not in server.log_text()
+
+    whole = (tmp_path / "data/consul-raft-1/raft.db").read_bytes()
+    for number, damaged in enumerate((whole[:9000], whole[:8192] + b"\xff" * len(whole))):
+        (raft := tmp_path / f"damaged{number}/raft").mkdir(parents=True)
+        (raft / "raft.db").write_bytes(damaged)
+        assert "cannot read Consul's log" in agents(f"-bootstrap-snapshot={tmp_path}/final.snap", data_dir=raft.parent).log_text()
 
 
 def test_an_export_into_a_directory_deletes_and_reverts_nothing(clusters, tmp_path):

@@ -229,6 +229,10 @@ class step_check {
   }
 
   void check_server_files() {
+    // As on the leader's host, where `migrate save` runs.
+    if (const auto path = cli::text_at(settings_, "DataDir");
+        options_.paths.empty() && is_server_ && moves() && path.starts_with('/'))
+      check_data_directory(path);
     if (options_.paths.empty())
       return found_.add(
           {severity::note, "configuration", "No configuration files were given.",
@@ -242,8 +246,7 @@ class step_check {
       return;
     if (report_.servers_are_consul)
       check_start_from_snapshot(*config);
-    else
-      check_start_of_consul(*config);
+    check_data_directory(config->data_dir);
     if (config->server && config->acl.enabled && !is_primary() &&
         config->acl.tokens.replication.empty() && !config->acl.enable_token_persistence)
       found_.add({severity::blocker, "tokens",
@@ -261,13 +264,6 @@ class step_check {
       found_.add({config.bootstrap ? severity::warning : severity::blocker, "configuration",
                   fmt::format("bootstrap_expect does not fit the {} live servers.", servers),
                   "Set it to the number of servers that will run troupe, on each of them."});
-    if (std::error_code ignored;
-        std::filesystem::exists(std::filesystem::path(config.data_dir) / "cluster-id", ignored))
-      found_.add({severity::blocker, "data-dir",
-                  "The data directory has the state of an earlier troupe server, which would "
-                  "ignore the snapshot.",
-                  "Move log, state, state.trusted, snapshots and cluster-id out of " +
-                      config.data_dir + "."});
     if (!others_.empty() && config.resolved_tls.seals_links &&
         !config.resolved_tls.checks_server_names)
       found_.add({severity::warning, "certificates",
@@ -276,12 +272,20 @@ class step_check {
                   "Turn on verify_server_hostname in Consul first, which needs the same."});
   }
 
-  void check_start_of_consul(const agent_config& config) {
-    if (std::error_code ignored;
-        std::filesystem::exists(std::filesystem::path(config.data_dir) / "raft/raft.db", ignored))
+  void check_data_directory(const std::string& path) {
+    const auto has = [&](const char* name) {
+      std::error_code ignored;
+      return std::filesystem::exists(std::filesystem::path(path) / name, ignored);
+    };
+    if (report_.servers_are_consul && has("cluster-id"))
+      found_.add({severity::blocker, "data-dir",
+                  "The data directory has the state of an earlier troupe server, which would "
+                  "ignore the snapshot.",
+                  "Move log, state, state.trusted, snapshots and cluster-id out of " + path + "."});
+    if (!report_.servers_are_consul && has("raft/raft.db"))
       found_.add({severity::blocker, "data-dir",
                   "The data directory has the state of an earlier Consul server.",
-                  "Move raft out of " + config.data_dir + "."});
+                  "Move raft out of " + path + "."});
   }
 
   bool is_replication_stopped() const {

@@ -7,10 +7,12 @@
 
 #include <boost/asio/io_context.hpp>
 #include <fmt/format.h>
+#include <sys/sendfile.h>
 #include <unistd.h>
 
 #include "actors/cluster/snapshots/snapshot_folder.hpp"
 #include "actors/rpc/transport/connect_from.hpp"
+#include "actors/runtime/nameless_file.hpp"
 #include "actors/runtime/outside.hpp"
 #include "deploy/agent/commands/commands.hpp"
 #include "deploy/agent/commands/snapshot_source.hpp"
@@ -20,6 +22,7 @@
 #include "gateway/cli/commands/system_program.hpp"
 #include "gateway/cli/json_text.hpp"
 #include "messages/network/host_port.hpp"
+#include "storage/consul_snapshot/verify.hpp"
 #include "storage/data_dir/data_directory.hpp"
 
 namespace troupe::agent::migrate {
@@ -69,10 +72,11 @@ class final_save {
     const bool has_begun = done.has_value();
     done = done ? stop_followers() : done;
     done = done ? save_and_stop_leader() : done;
+    done = done && candidate_ ? write_candidate() : done;
     if (done && ::rename(unfinished_.c_str(), options_.file.c_str()) != 0)
       done = storage::file_failure(errno, "writing", options_.file);
     if (done)
-      return storage::sync_directory(std::filesystem::path(options_.file).parent_path() / ".");
+      return storage::sync_directory(folder());
     ::unlink(unfinished_.c_str());
     return failure{
         done.error().code,
@@ -83,6 +87,10 @@ class final_save {
 
  private:
   // -- reading ------------------------------------------------------------------------------
+
+  std::filesystem::path folder() const {
+    return std::filesystem::path(options_.file).parent_path() / ".";
+  }
 
   std::string self_text(const char* section, const char* name) const {
     return cli::text_at(cli::object_at(self_, section), name);
@@ -182,7 +190,30 @@ class final_save {
       return failure{
           errc::unavailable,
           "the RPC ports of a quorum must be open to this host; run the command on the leader's"};
+    done = refuse_blocked_servers();
+    if (!done)
+      return done;
     core_.emplace(view_);
+    ctx_.out("If this is interrupted, nothing is lost: start the stopped servers again.\n");
+    return {};
+  }
+
+  // A firewall can refuse connections too.
+  result<void> refuse_blocked_servers() const {
+    const auto members = stale_.expect<cli::object_list>("GET", "/v1/agent/members");
+    if (!members)
+      return members.error();
+    for (const auto& each : members->value) {
+      const auto name = cli::text_at(each, "Name");
+      if (cli::number_at(each, "Status") == "1" && name != leader_ && addresses_.contains(name) &&
+          !view_.running.contains(name))
+        return failure{
+            errc::unavailable,
+            fmt::format("the server {} refuses connections at {}, but gossip lists it as "
+                        "alive. Open that port to this host. If it has just stopped, "
+                        "start it, or wait until it is listed as failed",
+                        name, addresses_.at(name))};
+    }
     return {};
   }
 
@@ -243,15 +274,28 @@ class final_save {
     const bool is_applied =
         raft_number("applied_index") >= committed && raft_number("fsm_pending") == 0;
     if (is_applied) {
-      const auto saved = actors::snapshots::write_and_verify(
-          unfinished_, [&](int into) { return download_snapshot(stale_, into); });
-      if (!saved)
-        return saved.error();
+      auto file = actors::nameless_file::make(folder());
+      const auto read = file ? download_snapshot(stale_, file->descriptor()) : file.error();
+      const auto verified = read ? storage::consul::verify_any_archive(file->path()) : read.error();
+      if (!verified)
+        return verified.error();
+      candidate_.emplace(*std::move(file));
     }
     const auto step = next_step();
     if (!step)
       return step.error();
     return is_applied && step->is_fenced() && raft_number("commit_index") == committed;
+  }
+
+  result<void> write_candidate() const {
+    const auto written = actors::snapshots::write_and_verify(unfinished_, [&](int into) {
+      constexpr std::size_t chunk_bytes = std::size_t{1} << 30;
+      ssize_t sent = 1;
+      for (off_t offset = 0; sent > 0;)
+        sent = ::sendfile(into, candidate_->descriptor(), &offset, chunk_bytes);
+      return sent == 0 ? result<void>() : storage::file_failure(errno, "writing", options_.file);
+    });
+    return written ? result<void>() : written.error();
   }
 
   result<bool> has_leader_stopped() {
@@ -342,6 +386,8 @@ class final_save {
   cli::api_client fresh_;
   cli::api_client stale_;
   std::string unfinished_ = options_.file + ".unverified";
+  // It has no name until it is known to be final, so an interrupted run leaves nothing behind.
+  std::optional<actors::nameless_file> candidate_;
   boost::json::object self_;
   boost::json::object raft_;
   std::string leader_;

@@ -74,7 +74,8 @@ int run_check(cli::command_context& ctx) {
     if (report->agent_is_consul)
       found.add({severity::note, "configuration",
                  "This client was not checked for running under Consul's servers.",
-                 "Run the check on its host, without -datacenter."});
+                 "Run the check on its host, without -datacenter. " + config->data_dir +
+                     " must be the running agent's data directory."});
   }
   found.print(ctx.is_json(), ctx,
               report->servers_are_consul ? "migrate"

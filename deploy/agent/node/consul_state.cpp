@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <cerrno>
 #include <charconv>
+#include <chrono>
 
 #include <fcntl.h>
 #include <fmt/format.h>
@@ -10,6 +11,7 @@
 #include <unistd.h>
 
 #include "actors/telemetry/log.hpp"
+#include "deploy/agent/node/consul_log.hpp"
 #include "storage/consul_snapshot/verify.hpp"
 #include "storage/data_dir/data_directory.hpp"
 
@@ -48,6 +50,42 @@ std::uint64_t newest_consul_snapshot(const std::filesystem::path& raft) {
   return newest;
 }
 
+// The log may go beyond a final snapshot, by entries that were never committed. But none has a
+// later term, and the followers had stopped before it was taken. The leader went on until its lease
+// ended.
+bool has_continued_after(const consul_log_end& log, const messages::ArchiveFacts& snapshot,
+                         const std::filesystem::path& raft) {
+  using namespace std::chrono_literals;
+  if (log.index <= snapshot.index())
+    return false;
+  if (log.term != snapshot.term())
+    return log.term > snapshot.term();
+  const auto& id = snapshot.id();
+  std::int64_t taken_at_ms = 0;
+  std::from_chars(id.data() + (id.rfind('-') + 1), id.data() + id.size(), taken_at_ms);
+  const std::chrono::milliseconds margin = has_entry(raft / "snapshots", id.c_str()) ? 10s : 0s;
+  return log.appended_at_ns / 1'000'000 > taken_at_ms + margin.count();
+}
+
+// The index that the server is known to have reached, if the snapshot is older; else 0.
+std::uint64_t index_beyond(const messages::ArchiveFacts& snapshot,
+                           const std::filesystem::path& raft) {
+  const auto log = read_consul_log_end(raft / "raft.db");
+  if (log && has_continued_after(*log, snapshot, raft))
+    return log->index;
+  if (!log && (has_entry(raft, "raft.db") || has_entry(raft, "wal")))
+    actors::log::warn(
+        "storage: cannot read Consul's log in {}, so the snapshot may lack its last writes",
+        raft.string());
+  const auto newest = newest_consul_snapshot(raft);
+  return newest > snapshot.index() ? newest : 0;
+}
+
+// A Consul server that starts without its log votes for any candidate, which loses writes.
+constexpr std::string_view keeps_consul_out =
+    "troupe has taken over this server. This file keeps Consul from starting without its data.\n"
+    "To move back, see `troupe migrate export`. Consul's earlier state is in consul-raft-N.\n";
+
 }  // namespace
 
 messages::result<void> check_consul_state(const std::filesystem::path& data_dir,
@@ -79,7 +117,7 @@ messages::result<void> check_consul_state(const std::filesystem::path& data_dir,
   const auto facts = std::filesystem::is_regular_file(snapshot, ignored)
                          ? storage::consul::verify_any_archive(snapshot)
                          : messages::failure{};
-  if (const auto newest = newest_consul_snapshot(raft); facts && facts->index() < newest)
+  if (const auto newest = facts ? index_beyond(*facts, raft) : 0; newest != 0)
     return refusal(
         fmt::format("up to index {}, but {} ends at {}: give the file of the last `troupe migrate "
                     "save`, or move that directory away to accept the loss",
@@ -89,15 +127,18 @@ messages::result<void> check_consul_state(const std::filesystem::path& data_dir,
 
 messages::result<void> set_consul_state_aside(const std::filesystem::path& data_dir) {
   const auto raft = data_dir / "raft";
-  if (!has_consul_state(raft))
+  if (has_consul_state(raft)) {
+    std::string name;
+    for (int number = 1; name.empty() || has_entry(data_dir, name.c_str()); ++number)
+      name = fmt::format("consul-raft-{}", number);
+    if (::rename(raft.c_str(), (data_dir / name).c_str()) != 0)
+      return storage::file_failure(errno, "moving", raft);
+    actors::log::info("storage: moved Consul's Raft state to {}", (data_dir / name).string());
+  }
+  // Also after a start that was interrupted here.
+  if (has_entry(data_dir, "raft") || !has_entry(data_dir, "consul-raft-1"))
     return {};
-  std::string name;
-  for (int number = 1; name.empty() || has_entry(data_dir, name.c_str()); ++number)
-    name = fmt::format("consul-raft-{}", number);
-  if (::rename(raft.c_str(), (data_dir / name).c_str()) != 0)
-    return storage::file_failure(errno, "moving", raft);
-  actors::log::info("storage: moved Consul's Raft state to {}", (data_dir / name).string());
-  return storage::sync_directory(data_dir);
+  return storage::write_durably(raft, keeps_consul_out);
 }
 
 }  // namespace troupe::agent

@@ -13,7 +13,8 @@ namespace troupe::agent {
 messages::result<void> check_consul_state(const std::filesystem::path& data_dir,
                                           const std::string& snapshot, bool is_new = false);
 
-// Once the snapshot has taken its place, so that Consul cannot start from it by accident.
+// Once the snapshot has taken its place, so that Consul cannot start by accident: a file takes the
+// folder's name.
 messages::result<void> set_consul_state_aside(const std::filesystem::path& data_dir);
 
 }  // namespace troupe::agent
