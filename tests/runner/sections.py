@@ -33,7 +33,7 @@ SECURED = "client_agent joining operator health_checks sessions"
 USE_PROGRAMS = "crashes disk_errors every_message exceptions fleet key_metrics overload request_simulation slow_restore watchdog"
 QUICK = "start blocking sessions client_agent health_checks config_entries write_permissions acl_commands dns_queries joining"
 SLOW_UNIT_TESTS = r"clusters_under_faults|simulation_gossip_test|gossip_member_(pool|serf)_test"
-SEEDED = "read_properties envoy_properties data_integrity every_input every_message"
+SEEDED = "read_properties envoy_properties data_integrity every_input every_message kv_history_by_seed"
 LONG_RUNS = {
     "PROPERTY_STEPS": "800",
     "INPUT_SECONDS": "300",
@@ -136,7 +136,7 @@ def request_simulation_jobs(seed):
 
 
 def seeded_jobs(seed):
-    environment = LONG_RUNS | {f"{name}_SEED": str(seed) for name in ("PROPERTY", "DAMAGE", "INPUT", "DAY")}
+    environment = LONG_RUNS | {f"{name}_SEED": str(seed) for name in ("PROPERTY", "DAMAGE", "INPUT", "DAY", "HISTORY")}
     environment["CHAOS_SEED"] = environment["GUARD_SEED"] = str(seed * 1000)
     long = {"section": "seeds", "environment": environment, "needs": PROGRAMS, "timeout": 3600, "alone": True}
     with_last_release = {"needs": (*PROGRAMS, f"build {list(RELEASES)[-1]}")}

@@ -157,7 +157,10 @@ TEST_F(kv_history_test, every_kept_index_reads_as_it_was_on_every_server) {
     if (step < 5 || step % 7 != 0)
       continue;
     const auto kept = tracked("app/");
-    EXPECT_TRUE(kept.bytes() <= kept.max_bytes() || kept.changes() == 1);
+    if (kept.changes() > 0) {
+      EXPECT_LT(kept.bytes() - change_header(store.read(), kept, kept.first()).bytes(),
+                kept.max_bytes());
+    }
     for (const auto& [index, state] : states) {
       const auto found = at("app/", index);
       if (index < kept.kept_from())
@@ -189,7 +192,9 @@ TEST_F(kv_history_test, the_deletion_of_a_large_tree_is_kept_beyond_the_size_lim
   store.run_all(writes);
   const auto before = current("app/");
   store.run_all({track("app/", 1024), kv(m::KvWrite::DELETE_TREE, "")});
-  EXPECT_EQ(store.run(rollback("app/", store.index() - 1)).result.error(), "");
+  const auto index = store.index() - 1;
+  for (const auto* part : {"app/1", "app/2", "app/"})
+    EXPECT_EQ(store.run(rollback(part, index)).result.error(), "");
   EXPECT_EQ(current("app/"), before);
 }
 
