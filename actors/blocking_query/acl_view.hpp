@@ -39,6 +39,11 @@ class acl_view {
   bool may_read_all(resource of, std::string_view prefix = {}) const {
     return who_ == nullptr || who_->may.may_under(of, prefix, access::read);
   }
+  // For a row that names a key which the caller has not asked for.
+  bool shows_key_name(std::string_view key) {
+    return noted(who_ == nullptr || !rules_->lists_need_permission() ||
+                 who_->may.allow(resource::key, key, access::list));
+  }
   bool manages_acls() const {
     return who_ == nullptr || who_->may.allow(resource::acl, {}, access::write);
   }

@@ -5,6 +5,7 @@
 
 #include "actors/blocking_query/acl_view.hpp"
 #include "actors/catalog/requests.hpp"
+#include "messages/catalog/timeline.hpp"
 #include "messages/text/ascii.hpp"
 #include "storage/change_set.hpp"
 #include "storage/read_indexes.hpp"
@@ -27,7 +28,9 @@ std::uint64_t query<TimelineQuery>::run(const read_transaction& txn, const Timel
            (wanted.size() == name.size() && messages::folded(wanted) == messages::folded(name));
   };
   const auto is_wanted = [&](const TimelineEntry& entry) {
-    return view.shows(entry) && entry.time() >= request.since() &&
+    return view.shows(entry) &&
+           (entry.kind() != messages::timeline_kinds::kv || view.shows_key_name(entry.name())) &&
+           entry.time() >= request.since() &&
            (kinds.empty() || std::ranges::find(kinds, entry.kind()) != kinds.end()) &&
            is_named(request.node(), entry.node()) &&
            is_named(request.service(), entry.service_name()) &&

@@ -10,7 +10,7 @@ using namespace std::chrono_literals;
 
 inline constexpr std::size_t kv_change_keys_max = 50'000;
 // Of a request; the rest of a log entry is for its author.
-inline constexpr std::size_t kv_apply_bytes_max = (std::size_t{4} << 20) - 1024;
+inline constexpr std::size_t kv_apply_bytes_max = std::size_t{4095} << 10;
 // Keys, old values and new values of one change or diff.
 inline constexpr std::size_t kv_change_bytes_max = std::size_t{16} << 20;
 inline constexpr std::size_t kv_change_message_bytes_max = 1024;

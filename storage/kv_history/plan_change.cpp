@@ -118,6 +118,8 @@ result<void> plan_kv_change(const transaction& txn, const KvApply& change, std::
     return wanted.error();
   if (auto added = add_differences(txn, *std::move(wanted), change.now(), out); !added)
     return added;
+  if (out.differences().empty())
+    out.set_tracked(tracked_prefix_of(txn, scope.name()).has_value());
   out.set_digest(digest_of_plan(out));
   if (!change.digest().empty() && change.digest() != out.digest())
     return failure{errc::conflict, "another writer has changed these keys since the diff was made",

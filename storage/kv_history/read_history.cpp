@@ -90,11 +90,13 @@ void for_each_changed_key(const transaction& txn, const KvTracking& tracking, st
   }
 }
 
-// Adds the value before the first of these changes that touched a key.
+// Of each key, the value before the first of these changes that touched it.
 template <class IsWanted>
-void undo_changes(const transaction& txn, const KvTracking& tracking, std::uint64_t first,
-                  std::uint64_t end, const KvScope& scope, IsWanted is_wanted, past_values& out) {
-  for (auto number = first; number < end && !txn.has_stopped(); ++number) {
+past_values undo_changes(const transaction& txn, const KvTracking& tracking,
+                         std::pair<std::uint64_t, std::uint64_t> numbers, const KvScope& scope,
+                         IsWanted is_wanted) {
+  past_values out;
+  for (auto [number, end] = numbers; number < end && !txn.has_stopped(); ++number) {
     // An empty scan alone would not count against the row limit of an I/O thread.
     change_header(txn, tracking, number);
     for_each_changed_key(txn, tracking, number, scope, [&](std::string_view key, const auto& rows) {
@@ -106,6 +108,7 @@ void undo_changes(const transaction& txn, const KvTracking& tracking, std::uint6
       }
     });
   }
+  return out;
 }
 
 std::optional<KvValue> current_value(const transaction& txn, const std::string& key) {
@@ -132,8 +135,9 @@ KvValue value_of_entry(messages::KvEntry entry) {
 
 failure too_many_changed_keys() {
   messages::limit_reached<"kv_change_keys_max">();
-  return {errc::too_large, fmt::format("more than {} keys differ: take one subfolder at a time",
-                                       messages::limits::kv_change_keys_max)};
+  return {errc::too_large,
+          fmt::format("more than {} keys differ: take one subfolder or key at a time",
+                      messages::limits::kv_change_keys_max)};
 }
 
 result<messages::KvDifference*> difference_list::add(const std::string& key,
@@ -150,7 +154,7 @@ result<messages::KvDifference*> difference_list::add(const std::string& key,
     messages::limit_reached<"kv_change_bytes_max">();
     return failure{
         errc::too_large,
-        fmt::format("the old and new values exceed {} bytes: take one subfolder at a time",
+        fmt::format("the old and new values exceed {} bytes: take one subfolder or key at a time",
                     messages::limits::kv_change_bytes_max)};
   }
   auto* added = out_->Add();
@@ -169,11 +173,8 @@ result<past_values> read_overwritten(const transaction& txn, const KvScope& scop
       tracking ? first_change_to_undo(txn, *tracking, index, current) : tracking.error();
   if (!first)
     return first.error();
-  past_values found;
-  undo_changes(
-      txn, *tracking, *first, end_number(*tracking), scope, [](std::string_view) { return true; },
-      found);
-  return found;
+  return undo_changes(txn, *tracking, {*first, end_number(*tracking)}, scope,
+                      [](std::string_view) { return true; });
 }
 
 result<void> read_kv_history(const transaction& txn, const messages::KvHistoryQuery& query,
@@ -223,14 +224,11 @@ result<void> read_kv_diff(const transaction& txn, const messages::KvDiffQuery& q
       first ? first_change_to_undo(txn, *tracking, std::max(query.from(), to), current) : first;
   if (!end)
     return end.error();
-  past_values earlier;
-  past_values later;
-  undo_changes(
-      txn, *tracking, *first, *end, query.scope(),
-      [&](std::string_view key) { return !keys.hides(key); }, earlier);
-  undo_changes(
-      txn, *tracking, *end, end_number(*tracking), query.scope(),
-      [&](std::string_view key) { return earlier.contains(std::string(key)); }, later);
+  auto earlier = undo_changes(txn, *tracking, {*first, *end}, query.scope(),
+                              [&](std::string_view key) { return !keys.hides(key); });
+  auto later =
+      undo_changes(txn, *tracking, {*end, end_number(*tracking)}, query.scope(),
+                   [&](std::string_view key) { return earlier.contains(std::string(key)); });
   difference_list differences(*out.mutable_differences());
   for (auto& [key, past] : earlier) {
     const auto found = later.find(key);

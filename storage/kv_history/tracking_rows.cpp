@@ -56,11 +56,10 @@ void drop_changes(write_transaction& txn, KvTracking& tracking,
 }
 
 void trim_to_max_bytes(write_transaction& txn, KvTracking& tracking) {
-  const auto is_over = [&](const auto&...) {
-    return tracking.changes() > 1 && tracking.bytes() > tracking.max_bytes();
-  };
-  if (is_over())
-    drop_changes(txn, tracking, is_over);
+  if (tracking.bytes() > tracking.max_bytes())
+    drop_changes(txn, tracking, [&](const KvChange& oldest) {
+      return tracking.bytes() - oldest.bytes() >= tracking.max_bytes();
+    });
 }
 
 void put_tracking(apply_context& batch, const KvTracking& tracking) {

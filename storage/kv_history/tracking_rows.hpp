@@ -23,7 +23,8 @@ messages::KvChange change_header(const transaction& txn, const messages::KvTrack
 // Drops the oldest changes while `is_dropped` says so. The caller then stores `tracking`.
 void drop_changes(write_transaction& txn, messages::KvTracking& tracking,
                   const std::function<bool(const messages::KvChange&)>& is_dropped);
-// Keeps the newest change at any size: it may be the deletion of everything.
+// A change goes once the later ones fill the limit. So the deletion of a large tree stays while its
+// keys are restored in parts.
 void trim_to_max_bytes(write_transaction& txn, messages::KvTracking& tracking);
 
 void put_tracking(apply_context& batch, const messages::KvTracking& tracking);

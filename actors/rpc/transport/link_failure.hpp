@@ -17,8 +17,10 @@ inline messages::failure decode_failure(const messages::LinkFailure& sent) {
   messages::failure why{static_cast<messages::errc>(sent.code()), sent.detail()};
   why.reason =
       sent.has_reason() ? messages::reason_numbered(sent.reason()) : messages::legacy_reason(why);
-  if (!sent.has_reason() && why.reason == messages::error_reason::upgrade_not_finalized)
-    return messages::needs_finalized_upgrade();  // an older leader cannot name the remedy
+  // An older leader cannot name the remedy. 0.12.0 gives no reason for a command that it lacks.
+  if ((!sent.has_reason() || why.reason == messages::error_reason::none) &&
+      messages::legacy_reason(why) == messages::error_reason::upgrade_not_finalized)
+    return messages::needs_finalized_upgrade();
   return why;
 }
 

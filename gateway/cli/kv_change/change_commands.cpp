@@ -11,6 +11,7 @@
 #include "gateway/cli/kv_change/kv_scope.hpp"
 #include "gateway/cli/kv_change/wanted_keys.hpp"
 #include "gateway/cli/output_format.hpp"
+#include "gateway/http/kv/kv_key.hpp"
 #include "messages/error_reason.hpp"
 #include "messages/go_compat/go_duration.hpp"
 #include "messages/json/json_codec.hpp"
@@ -54,11 +55,13 @@ class change_run {
   explicit change_run(command_context& ctx) : ctx_(ctx) {
     ctx.flags.add("dry-run", &is_dry_run_, "Print the diff, and change nothing.")
         .add("message", &message_, "Why the change is made, for its history.")
-        .add("force", &force_, "Go on even if that deletes every key under the prefix.")
+        .add("force", &force_,
+             "Go on even if the input is empty, or every key under the prefix would be deleted.")
         .add("hide-values", &hides_values_, "Print only the names of the keys.");
     ctx.add_format_flag();
   }
 
+  bool is_forced() const { return force_; }
   // Has an index once something was written.
   const KvPlan& plan() const { return plan_; }
 
@@ -86,10 +89,9 @@ class change_run {
     }
     plan_ = *std::move(written);
     if (!plan_.tracked())
-      ctx_.err(
-          fmt::format("Warning: {} is not tracked, so this change has no history. See `{} kv "
-                      "track`.\n",
-                      scope_text(change.scope()), ctx_.program));
+      ctx_.err(fmt::format(
+          "Warning: {} is not tracked, so this change has no history. See `{} kv track`.\n",
+          scope_text(change.scope()), ctx_.program));
     return report(fmt::format("Success! Changed at index {}: {}", plan_.index(),
                               diff_summary(plan_.differences())));
   }
@@ -241,10 +243,10 @@ int kv_apply(command_context& ctx) {
   std::string prefix;
   std::optional<std::string> exported_from;
   bool prunes = false;
-  ctx.flags.add("prefix", &prefix, "Folder for the keys, or / for the top level. Required.")
+  ctx.flags.add("prefix", &prefix, "Prefix of the keys, or / for the top level. Required.")
       .add("prune", &prunes, "Delete the keys under the prefix that the input lacks.")
       .add("from-prefix", &exported_from,
-           "For an export of another folder: that folder, which -prefix replaces.");
+           "For an export of another prefix: that prefix, which -prefix replaces.");
   change_run run(ctx);
   change_guard guard(ctx);
   if (const auto done = ctx.parse())
@@ -256,6 +258,8 @@ int kv_apply(command_context& ctx) {
     return wrong_usage(ctx, why);
   KvApply change;
   const auto scope = *change.mutable_scope() = folder_scope(prefix);
+  if (clean_key(scope.name()) != scope.name())
+    return wrong_usage(ctx, "-prefix has an empty part, . or ..");
   change.set_prune(prunes);
   if (exported_from)
     exported_from = folder_scope(*exported_from).name();
@@ -263,6 +267,10 @@ int kv_apply(command_context& ctx) {
   // As `kv import` names a file.
   const auto path = word.starts_with('@') ? word.substr(1) : word;
   auto ready = read_wanted_keys(path, exported_from, ctx, change);
+  // It may be a truncated file. With -prune, the servers decide.
+  if (ready && change.entries().empty() && !prunes && !run.is_forced())
+    ready =
+        messages::failure{messages::errc::bad_request, "the input has no key; -force accepts that"};
   ready = ready ? guard.prepare() : ready;
   if (!ready)
     return failed_request(ctx, "Error! Nothing was written", ready.error());
@@ -281,6 +289,8 @@ int kv_rollback(command_context& ctx) {
   if (!scope || index == 0)
     return wrong_usage(ctx,
                        scope ? "give -to with an index from `kv history`" : scope.error().detail);
+  if (is_unknown_name(ctx.client, *scope))
+    return wrong_usage(ctx, scope_text(*scope) + " has no key and no history: check the name");
   KvApply change;
   *change.mutable_scope() = *std::move(scope);
   change.set_rollback_to(index);
@@ -294,19 +304,20 @@ std::vector<command> kv_change_commands() {
       {"kv apply", "Bring a prefix to the state of a file, in one change",
        "[options] -prefix=PREFIX INPUT",
        "Prints how INPUT differs from the keys under the prefix, and then writes all differences "
-       "atomically. INPUT is nested YAML or JSON, the output of `$0 kv export`, a folder with a "
-       "file for each key, or - for standard input. Nesting becomes /, and values stay as typed."
-       "\n\nExits with 1 if nothing was written because of an error, with 2 if -watch-service has "
-       "rolled the change back, and with 3 if the outcome or the service's health is unknown.",
-       "$0 kv apply -prefix=app/ -prune -message='Raise the limit' app.yaml\n"
-       "$0 kv apply -prefix=app/ -watch-service=web -for=2m app.yaml",
+       "atomically. INPUT is nested YAML or JSON, the output of `$0 kv export`, a directory with a "
+       "file for each key, or - for standard input. Nesting becomes /, and values stay as "
+       "typed.\n\nExits with 1 if nothing was written because of an error, with 2 if "
+       "-watch-service has rolled the change back, and with 3 if the outcome or the service's "
+       "health is unknown.",
+       "$0 kv apply -prefix=app/ -prune -message='Raise the limit' app.yaml\n$0 kv apply "
+       "-prefix=app/ -watch-service=web -for=2m app.yaml",
        kv_apply},
-      {"kv rollback", "Restore a key or folder as it was at an index",
-       "[options] -to=INDEX KEY_OR_FOLDER",
+      {"kv rollback", "Restore a key or prefix as it was at an index",
+       "[options] -to=INDEX KEY_OR_PREFIX",
        "Prints the differences, and then makes one new change that restores the state right after "
-       "INDEX. To undo a change, give the index of the one before it. A folder ends with a slash, "
-       "and must be under a tracked prefix.\n\nExits with 1 if nothing was written because of an "
-       "error, and with 3 if the outcome is unknown.",
+       "INDEX. To undo a change, give the index of the one before it. A prefix has a final slash, "
+       "and must be tracked or inside a tracked one.\n\nExits with 1 if nothing was written "
+       "because of an error, and with 3 if the outcome is unknown.",
        "$0 kv rollback -to=407 app/\n$0 kv rollback -to=407 -dry-run app/limit", kv_rollback},
   };
 }

@@ -184,6 +184,9 @@ int kv_diff(command_context& ctx) {
       ctx.client.expect<std::vector<messages::KvDifference>>("GET", "/v1/kv-history/diff", query);
   if (!response)
     return failed_kv_request(ctx, "Error reading the diff", response.error());
+  if (change != 0 && response->value.empty())
+    return wrong_usage(ctx, fmt::format("no change at index {} has touched a visible key of {}",
+                                        change, scope_text(*scope)));
   difference_rows differences(response->value.begin(), response->value.end());
   if (hides_values)
     hide_values(differences);
@@ -205,10 +208,9 @@ std::vector<command> kv_history_commands() {
       {"kv track", "Keep the history of a prefix, or list those that have one",
        "[options] [PREFIX]",
        "From now on, records every change under the prefix with its old values. Run it again to "
-       "change the limits. It needs operator:write, and write access to all keys under the prefix."
-       "\n\nOld values stay readable for every token that may read the key, and are in snapshots. "
-       "Leave "
-       "out prefixes with secrets.",
+       "change the limits. It needs operator:write, and write access to all keys under the "
+       "prefix.\n\nOld values stay readable for every token that may read the key, and are in "
+       "snapshots. Leave out prefixes with secrets.",
        "$0 kv track app/\n$0 kv track -max-age=8760h app/\n$0 kv track", kv_track},
       {"kv untrack", "Delete the history of a prefix, and keep no more", "[options] PREFIX",
        "The keys stay. It needs the permissions of `$0 kv track`.", "$0 kv untrack app/",
@@ -217,11 +219,12 @@ std::vector<command> kv_history_commands() {
        "Deletes old values, as after a secret was written by mistake. The keys stay, and so does "
        "the tracking. It needs the permissions of `$0 kv track`.",
        "$0 kv purge app/\n$0 kv purge -before=407 app/", kv_purge},
-      {"kv history", "List the changes of a key or folder", "[options] KEY_OR_FOLDER",
+      {"kv history", "List the changes of a key or prefix", "[options] KEY_OR_PREFIX",
        "Prints the latest changes with their index, time, author, message and keys: + is created, "
-       "~ updated and - deleted. A folder ends with a slash, and must be under a tracked prefix.",
+       "~ updated and - deleted. A prefix has a final slash, and must be tracked or inside a "
+       "tracked one.",
        "$0 kv history app/\n$0 kv history -limit=0 app/limit", kv_history},
-      {"kv diff", "Show how a key or folder has changed", "[options] KEY_OR_FOLDER",
+      {"kv diff", "Show how a key or prefix has changed", "[options] KEY_OR_PREFIX",
        "Prints what one change did, or the differences between two indexes. It fails if that "
        "history is gone.",
        "$0 kv diff -change=412 app/\n$0 kv diff -from=407 app/", kv_diff},

@@ -10,16 +10,34 @@ namespace troupe::gateway::cli {
 
 namespace {
 
-bool has_kv_history(const api_client& client, const messages::KvScope& scope) {
+// Restores are listed under every name, so a few changes are read.
+messages::result<messages::KvHistory> latest_changes(const api_client& client,
+                                                     const messages::KvScope& scope) {
   auto query = scope_query(scope);
-  query.emplace_back("limit", "2");
-  const auto response =
+  query.emplace_back("limit", "100");
+  auto response =
       client.quiet().expect<messages::KvHistory>("GET", "/v1/kv-history/changes", query);
-  return response && std::ranges::any_of(response->value.changes(),
-                                         [](const auto& each) { return each.key_count() > 0; });
+  if (!response)
+    return response.error();
+  return std::move(response->value);
+}
+
+bool has_changed_keys(const messages::result<messages::KvHistory>& history) {
+  return history && std::ranges::any_of(history->changes(),
+                                        [](const auto& each) { return each.key_count() > 0; });
 }
 
 }  // namespace
+
+bool is_unknown_name(const api_client& client, const messages::KvScope& scope) {
+  const auto history = latest_changes(client, scope);
+  if (!history || has_changed_keys(history))
+    return false;
+  auto query = scope_query(scope);
+  query.emplace_back("at", std::to_string(history->kept_from()));
+  const auto values = client.quiet().expect<object_list>("GET", "/v1/kv-history/values", query);
+  return values && !values->is_filtered && values->value.empty();
+}
 
 messages::KvScope folder_scope(std::string name) {
   if (name.starts_with('/'))
@@ -41,7 +59,8 @@ messages::result<messages::KvScope> scope_argument(const command_context& ctx) {
   messages::KvScope key;
   key.set_name(folder.name().substr(0, folder.name().size() - 1));
   // This only improves an error, so a lookup that fails decides nothing.
-  if (has_kv_history(ctx.client, key) || !has_kv_history(ctx.client, folder))
+  if (has_changed_keys(latest_changes(ctx.client, key)) ||
+      !has_changed_keys(latest_changes(ctx.client, folder)))
     return key;
   return messages::failure{
       messages::errc::bad_request,

@@ -13,6 +13,9 @@ messages::KvScope folder_scope(std::string name);
 // Of the command's only argument. Fails if it names a key without history beside a folder with one.
 messages::result<messages::KvScope> scope_argument(const command_context& ctx);
 
+// Whether it is tracked, and has had no key at any index that is kept.
+bool is_unknown_name(const api_client& client, const messages::KvScope& scope);
+
 api_client::parameters scope_query(const messages::KvScope& scope);
 // As it is typed.
 std::string scope_text(const messages::KvScope& scope);

@@ -87,12 +87,15 @@ std::string audited_path(const api_request& request) {
 
 std::vector<query_parameter> audited_parameters(const api_request& request) {
   constexpr auto names = std::to_array<std::string_view>(
-      {"acquire", "address", "cas", "dc", "enable", "force", "id", "keys", "name", "node", "prune",
-       "recurse", "release", "service", "stream", "tag", "wan"});
+      {"acquire",   "address", "at",   "before", "cas",   "dc",      "dry-run",
+       "enable",    "force",   "from", "id",     "key",   "keys",    "max-age",
+       "max-bytes", "name",    "node", "prefix", "prune", "recurse", "release",
+       "service",   "stream",  "tag",  "to",     "wan"});
   std::vector<query_parameter> shown;
   for (const auto name : names) {
-    // Only the operator endpoints take an ID, which is a server's.
-    if (request.has(name) && (name != "id" || request.path.starts_with("/v1/operator/")))
+    // Only the operator endpoints take an ID, which is a server's. A stray key could be gossip's.
+    if (request.has(name) && (name != "key" || request.path.starts_with("/v1/kv-")) &&
+        (name != "id" || request.path.starts_with("/v1/operator/")))
       shown.push_back({std::string(name), std::string(request.value(name))});
   }
   return shown;

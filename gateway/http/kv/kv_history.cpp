@@ -1,9 +1,10 @@
 #include "gateway/http/kv/kv_history.hpp"
 
+#include <algorithm>
 #include <string>
 #include <utility>
 
-#include <fmt/core.h>
+#include <fmt/format.h>
 
 #include "gateway/http/kv/kv_key.hpp"
 #include "gateway/http/page.hpp"
@@ -21,6 +22,19 @@ namespace {
 
 m::failure bad_history_request(std::string why) {
   return {m::errc::bad_request, std::move(why)};
+}
+
+// Ignoring a misspelled ?dry-run or ?before would destroy data.
+m::result<void> refuse_other_parameters(const api_request& http,
+                                        std::initializer_list<std::string_view> own) {
+  constexpr std::string_view common[] = {"dc",         "token", "pretty",   "stale",
+                                         "consistent", "ns",    "partition"};
+  for (const auto& each : http.query) {
+    if (std::ranges::count(own, each.name) + std::ranges::count(common, each.name) == 0)
+      return bad_history_request(fmt::format("Unknown parameter {}: this request takes {}",
+                                             m::go_quote(each.name), fmt::join(own, ", ")));
+  }
+  return {};
 }
 
 // These are parameters, since a path would be cleaned.
@@ -73,6 +87,10 @@ m::result<void> check_wanted_entry(const m::KvWantedEntry& entry, const api_requ
 
 m::result<m::KvApply> parse_kv_apply(const api_request& http) {
   const bool is_rollback = http.path.ends_with("/rollback");
+  if (auto known = is_rollback ? refuse_other_parameters(http, {"key", "prefix", "to", "dry-run"})
+                               : refuse_other_parameters(http, {"key", "prefix", "dry-run"});
+      !known)
+    return known.error();
   m::KvApply change;
   if (!is_rollback || !http.body.empty()) {
     if (auto decoded = decode_body(http, change); !decoded)
@@ -96,6 +114,16 @@ m::result<m::KvApply> parse_kv_apply(const api_request& http) {
       return valid.error();
   }
   return change;
+}
+
+m::result<void> check_tracking_request(const api_request& http, m::KvTrackingWrite::Verb verb) {
+  if (!http.body.empty())
+    return bad_history_request("This request takes query parameters, and no body");
+  if (verb == m::KvTrackingWrite::TRACK)
+    return refuse_other_parameters(http, {"prefix", "max-age", "max-bytes"});
+  if (verb == m::KvTrackingWrite::PURGE)
+    return refuse_other_parameters(http, {"prefix", "before"});
+  return refuse_other_parameters(http, {"prefix"});
 }
 
 api_response refusal_response(const m::CommandResult& outcome) {
@@ -159,6 +187,8 @@ api_response kv_values_read::render(m::KvValues& found, const api_request& http)
 }
 
 m::result<m::Propose> parse_kv_tracking(const api_request& http, m::KvTrackingWrite::Verb verb) {
+  if (auto known = check_tracking_request(http, verb); !known)
+    return known.error();
   if (!http.has("prefix"))
     return bad_history_request("Missing ?prefix");
   if (!m::is_utf8(http.value("prefix")))
@@ -168,8 +198,6 @@ m::result<m::Propose> parse_kv_tracking(const api_request& http, m::KvTrackingWr
   const auto before = max_bytes ? parse_positive(http, "before", false) : max_bytes;
   if (!before)
     return before.error();
-  if (*before != 0 && verb != m::KvTrackingWrite::PURGE)
-    return bad_history_request("?before applies only to DELETE /v1/kv-history/changes");
   auto& write = *propose->mutable_command()->mutable_kv_tracking();
   write.set_verb(verb);
   write.set_prefix(std::string(http.value("prefix")));
