@@ -20,7 +20,7 @@ TEST(completion, knows_the_words_of_a_command) {
       fitting("troupe operator "),
       "autopilot\ncluster\nexternal-checks\nraft\nreplication\nupgrade\nusage\nutilization\n");
   EXPECT_EQ(fitting("troupe operator raft l"), "list-peers\n");
-  EXPECT_EQ(fitting("troupe help kv d"), "delete\n");
+  EXPECT_EQ(fitting("troupe help kv d"), "delete\ndiff\n");
   EXPECT_EQ(fitting("troupe zonk "), "");
 }
 

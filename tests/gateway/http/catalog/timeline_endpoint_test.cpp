@@ -53,7 +53,7 @@ TEST(timeline_endpoint, refuses_what_it_cannot_read) {
   };
   const std::pair<const char*, std::string> cases[] = {
       {"kind=checks",
-       R"(Invalid kind "checks": must be one of check, member, leader, server, maintenance, session, peering, tag)"},
+       R"(Invalid kind "checks": must be one of check, member, leader, server, maintenance, session, peering, tag, kv)"},
       {"limit=0", "Invalid limit: must be a positive integer"},
       {"limit=x", "Invalid limit: must be a positive integer"},
       {"after=7", "Invalid after: must be the value of an X-Troupe-After response header"},
