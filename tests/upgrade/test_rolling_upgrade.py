@@ -3,11 +3,12 @@
 import contextlib
 import signal
 import subprocess
+import time
 
 import pytest
 
 from support.access import DENY, ROOT, ask
-from support.agent import BINARY, wait_for
+from support.agent import BINARY, TIMEOUT_FACTOR, wait_for
 from support.datacenter import voters
 from support.mesh_traffic import wait_for_ca
 from support.peering import generate_token, own_ports
@@ -63,8 +64,17 @@ def check_servers_agree(cluster):
 
 
 def check_state_hashes(cluster):
-    compared = cluster.state_checks("compared")
-    wait_for(lambda: cluster.state_checks("compared") >= compared + 2, SECONDS, every=0.2, what="two comparisons of state hashes")
+    compared, began = cluster.state_checks("compared"), time.monotonic()
+
+    def is_compared():
+        return cluster.state_checks("compared") >= compared + 2
+
+    def is_overdue():
+        # The leader pauses for 100 times the slowest hash, which is long on a busy host.
+        return time.monotonic() - began > SECONDS * TIMEOUT_FACTOR + 100 * cluster.state_checks("hash_sum") / 1000
+
+    wait_for(lambda: is_compared() or is_overdue(), 10 * SECONDS, every=0.2)
+    assert is_compared(), "the state hashes were not compared twice"
     # A server that differs or finds damage repairs itself, which would hide that from any later comparison.
     assert cluster.state_checks("diverged") == 0
     assert [name for name, node in cluster.servers.items() if "diverged" in node.log_text() or (node.data_dir / "damaged").exists()] == []
@@ -310,6 +320,7 @@ def test_kv_history_is_refused_under_an_old_leader_and_the_rollback_stays_possib
     for name in [*early, "c1"]:
         cluster.upgrade(name)
     assert cluster.leader() == last
+    write(cluster.client, "/v1/kv/a", "1")
     check_level_9_is_refused(cluster.client, snapshot)
     for name in early:
         cluster.roll_back(name)
@@ -346,6 +357,7 @@ def test_0_12_0_opens_the_data_until_finalizing_and_the_snapshots_without_histor
     assert read(server, "/v1/kv/?keys") == ["by"]
     switch_to(BINARY)
     assert level_and_rollback(server) == (8, "possible")
+    assert not (server.data_dir / "damaged").exists()
 
     write(server, FINALIZE)
     check_old_restores(saved())
@@ -354,7 +366,9 @@ def test_0_12_0_opens_the_data_until_finalizing_and_the_snapshots_without_histor
     switch_to(BINARY)
     check_level_9_works(server)
     assert read(server, "/v1/kv/?keys") == ["by", "level9/a"]
-    assert not (server.data_dir / "damaged").exists()
+    # 0.12.0 sets a newer state aside. After a crash the state is rebuilt unread.
+    reasons = [each.read_text() for each in server.data_dir.glob("damaged/*/reason.txt")]
+    assert ["written by a newer version" in each for each in reasons] == ([True] if how == signal.SIGTERM else [])
     other = agents(binary=old)
     assert other.put("/v1/snapshot", saved()).status >= 400
     assert other.get("/v1/kv/by").status == 404
