@@ -134,9 +134,12 @@ def test_check_reports_blockers_and_what_it_could_not_read(consul, tmp_path):
     assert "service-resolver/far" in topics(found, "warning")["peering"]
     assert "service-defaults/guarded" not in topics(found, "warning")["peering"]
     text = run(consul, "migrate check", token=MANAGEMENT).stdout
-    assert "Remedy: " in text and "Not ready to migrate. Blockers: 4" in text and "-- secret" not in text
+    # Without a configuration it checks the agent's own data directory, which here has troupe's state.
+    assert "[blocker] data-dir" in text
+    assert "Remedy: " in text and "Not ready to migrate. Blockers: 5" in text and "-- secret" not in text
     consul.snapshot = write_snapshot(tmp_path / "later.snap", [*sample, config_entry("service-defaults", Name="x", Later=1)])
-    (remedy,) = (each["Remedy"] for each in report(consul, "check")[1]["Findings"] if each["Severity"] == "blocker")
+    blockers = [each for each in report(consul, "check")[1]["Findings"] if each["Severity"] == "blocker"]
+    (remedy,) = (each["Remedy"] for each in blockers if each["Topic"] != "data-dir")
     assert "If Consul derives it" in remedy and "-accept-loss=" in remedy and "-allow-incomplete" not in remedy
     server.kill()
     assert run(server, "migrate check").returncode == 1

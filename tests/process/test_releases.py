@@ -21,7 +21,9 @@ def renew_checks(data):
     """A check's last state counts until its TTL is over, which an archive cannot wait for."""
     for file in (data / "checks" / "state").iterdir():
         state = json.loads(file.read_text())
-        file.write_text(json.dumps({**state, "Expires": str(time.time_ns() + 3600 * 10**9)}))
+        expires = time.time_ns() + 3600 * 10**9
+        renewed = {"Expires": expires // 10**9, "ExpiresNanos": str(expires)} if "ExpiresNanos" in state else {"Expires": str(expires)}
+        file.write_text(json.dumps(state | renewed))
 
 
 @pytest.fixture
