@@ -47,8 +47,9 @@ REPLACED_FOLDERS = ("etc", "var/lib")
 
 
 def sections(page):
-    """{heading: [(language, text)]} of the fenced blocks, in order. The heading before the first `##` is ""."""
-    parts = re.split(r"^## (.*)\n", (DOCS / page).read_text(), flags=re.M)
+    """{heading: [(language, text)]} of the fenced blocks, in order. Each `##` and `###` starts a section; the first is ""."""
+    parts = re.split(r"^###? (.*)\n", (DOCS / page).read_text(), flags=re.M)
+    assert len(set(parts[1::2])) == len(parts[1::2]), f"{page} repeats a heading"
     return {
         heading: re.findall(r"^```(\w+)\n(.*?)^```$", body, re.M | re.S)
         for heading, body in zip(["", *parts[1::2]], parts[::2], strict=True)

@@ -145,7 +145,7 @@ def test_install_upgrade_and_refused_values(kubernetes):  # noqa: F811
 
 @pytest.mark.skipif(not IS_INSTALLED, reason=WHY_NOT)
 def test_the_manual_installs_a_primary_and_a_secondary_in_two_clusters(tmp_path_factory):
-    [install], [federate] = (runbook.blocks("../kubernetes.md", heading) for heading in ("Install", "Federation"))
+    [install], [federate] = (runbook.blocks("kubernetes.md", heading) for heading in ("Install", "Federation"))
     # No pod runs here, so there is nothing to wait for.
     examples = {"REGISTRY": "registry.example", "PRIMARY_SERVERS": "dc1.example", "--wait": "--set federation.role=primary"}
     with contextlib.ExitStack() as stack:

@@ -19,7 +19,7 @@ GIT = {f"GIT_{who}_{field}": value for who in ("AUTHOR", "COMMITTER") for field,
 
 
 def guide(heading):
-    return runbook.blocks("../configuration.md", heading)
+    return runbook.blocks("configuration.md", heading)
 
 
 def test_the_guide(agent, programs):

@@ -15,7 +15,7 @@ RESTART = "systemctl restart troupe"
 
 
 def blocks(heading):
-    return runbook.blocks("expired-certificates.md", heading)
+    return runbook.blocks("runbook/expired-certificates.md", heading)
 
 
 def enroll_again(dc, name, agent, block, printed):

@@ -20,7 +20,7 @@ from support.process_owner import end_processes
 from support.runbook import PAGES
 from support.sanitizers import SANITIZER_OPTIONS
 
-BLOCKS = dict(re.findall(r"^```(\w+)\n(.*?)^```", (PAGES.parent / "kubernetes-sync.md").read_text(), re.M | re.S))
+BLOCKS = dict(re.findall(r"^```(\w+)\n(.*?)^```", (PAGES / "kubernetes-sync.md").read_text(), re.M | re.S))
 NODE, RBAC = "kubernetes-sync", "/apis/rbac.authorization.k8s.io/v1"
 PORTS = [{"name": "admin", "port": 9090}, {"name": "http", "port": 8080}]
 ACTIVE, SYNCED = "holding the lock", "initial sync finished"

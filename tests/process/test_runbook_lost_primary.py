@@ -47,7 +47,7 @@ class Federation:
 
     def step(self, heading, number=0, at=None, check=True):
         return runbook.run(
-            runbook.blocks("lost-primary.md", heading)[number],
+            runbook.blocks("runbook/lost-primary.md", heading)[number],
             replace={"10.1.0.1:8302": wan_address(self.secondary), "REPLICATION_SECRET": REPLICATION},
             environment={"CONSUL_HTTP_ADDR": f"127.0.0.1:{(at or self.primary).port}", "CONSUL_HTTP_TOKEN": ROOT},
             cwd=self.directory,
@@ -95,7 +95,7 @@ def test_with_a_snapshot(federation):
     assert run(federation.primary, "snapshot save", str(federation.directory / "dc1.snap")).returncode == 0
     federation.write("newer")
     wait_for(lambda: federation.holds("newer", "old"), what="a write after the snapshot")
-    federation.lose_and_rebuild(*runbook.agent_flags("lost-primary.md", "Start new servers", federation.directory))
+    federation.lose_and_rebuild(*runbook.agent_flags("runbook/lost-primary.md", "Start new servers", federation.directory))
 
     federation.wait_for_removals(acl=0, ca=0, config=1, kv=1)
     refusal = federation.step("With a snapshot", check=False)

@@ -1,4 +1,4 @@
-"""Runs the commands of a runbook page exactly as they are written there."""
+"""Runs the commands of a page of the manual exactly as they are written there."""
 
 import os
 import pathlib
@@ -7,14 +7,20 @@ import subprocess
 
 from support.agent import BINARY
 
-PAGES = pathlib.Path(__file__).resolve().parents[2] / "deploy" / "docs" / "runbook"
+PAGES = pathlib.Path(__file__).resolve().parents[2] / "deploy" / "docs"
+
+
+def section(page, heading):
+    """The text under a `##` or `###` heading, with its subsections."""
+    found = list(re.finditer(rf"^(###?) {re.escape(heading)}\n", (PAGES / page).read_text(), re.M))
+    assert len(found) == 1, f"{page} has {len(found)} sections {heading!r}"
+    [start] = found
+    return re.split(rf"^#{{2,{len(start[1])}}} ", start.string[start.end() :], maxsplit=1, flags=re.M)[0]
 
 
 def blocks(page, heading):
-    """The indented code blocks under a `##` heading of the page, in order."""
-    section = re.search(rf"^## {re.escape(heading)}\n(.*?)(?=^## |\Z)", (PAGES / page).read_text(), re.M | re.S)
-    assert section, f"{page} has no section {heading!r}"
-    found = re.findall(r"(?:^ {4}.*\n)+", section[1], re.M)
+    """The indented code blocks of a section, in order."""
+    found = re.findall(r"(?:^ {4}.*\n)+", section(page, heading), re.M)
     return [re.sub(r"^ {4}", "", block, flags=re.M) for block in found]
 
 

@@ -20,7 +20,7 @@ HOLD = {"performance": {"rpc_hold_timeout": "60s"}}
 
 
 def guide(heading):
-    return runbook.blocks("../migration.md", heading)
+    return runbook.blocks("migration.md", heading)
 
 
 def run_on(dc, host, block):

@@ -1,0 +1,88 @@
+"""The commands of the deployment guides, as written, and what follows them on the same cluster."""
+
+import re
+
+import pytest
+
+from faults.manual.steps import MESH_CLUSTER, PLAIN_CLUSTER, assert_not_run, assert_secured
+from faults.reader import DOCS, sections
+from support import runbook
+
+BY_SECURE, BY_FILES, PLAIN_FEDERATION = (
+    "Federate with troupe secure",
+    "Federate with your own certificates",
+    "Federate without TLS and ACLs",
+)
+
+
+def test_commands_that_other_tests_run_are_on_their_pages():
+    assert_not_run("gossip.md", "`troupe join ")  # tests/gossip
+    assert_not_run("gossip.md", "`troupe force-leave ")
+    assert_not_run("migration.md", "    troupe migrate save")  # tests/under_consul
+
+
+def test_secure_and_the_commands_of_operators(reader):
+    reader.follow("secure.md", "The first server")
+    reader.type("systemctl start troupe\nexport CONSUL_HTTP_TOKEN=MANAGEMENT_TOKEN\ntroupe catalog services  # => consul")
+    reader.follow("secure.md", skip=["The first server"])
+    for address in ("10.0.0.4", "10.1.0.1"):
+        reader.type("systemctl start troupe", address)
+    reader.type("troupe members  # => 10.0.0.4\ntroupe catalog datacenters  # => dc2")
+    for page in ("node-identity", "replication", "unresponsive-nodes", "cluster-identity", "crashes"):
+        reader.follow(f"{page}.md")
+
+
+def test_gossip(reader):
+    reader.follow("gossip.md")
+    [remote_exec] = runbook.blocks("gossip.md", "Remote execution")
+    reader.type(remote_exec)
+
+
+def test_two_datacenters_without_tls_and_acls(reader):
+    reader.follow("production.md", PLAIN_CLUSTER, "Manage servers")
+    reader.type("troupe timeline -since=2h  # => host-10-0-0-1: voter", "10.0.0.9")
+    reader.follow("multi-datacenter.md", skip=[BY_SECURE, BY_FILES])
+    reader.type("dig @127.0.0.1 -p 8600 +short billing.service.dc2.consul  # => 10.1.0.1", "10.0.0.9")
+
+
+@pytest.mark.safety
+def test_two_datacenters_with_certificate_files(reader):
+    reader.follow("multi-datacenter.md", skip=[BY_SECURE, PLAIN_FEDERATION])
+    [replication] = runbook.blocks("acls.md", "Multiple datacenters")
+    reader.type(f'{replication.strip()}  # => "Running": true', "10.1.0.1")
+    assert_secured(reader.host("10.1.0.1"))
+
+
+def reach_db_from_dc2(reader):
+    """The mesh guide's `web` again, with the upstream in another datacenter."""
+    (_, definition), (_, steps) = sections("mesh.md")[MESH_CLUSTER][2:4]
+    (reader.host("10.1.0.1").home / "web.hcl").write_text(definition.replace("local_bind_port", 'datacenter = "dc1", local_bind_port'))
+    reader.type(steps.replace("troupe intention create web db\n", ""), "10.1.0.1")
+
+
+@pytest.mark.safety
+@pytest.mark.long
+def test_secure_federation_then_the_mesh_then_quorum_loss(reader):
+    reader.follow("production.md", skip=[PLAIN_CLUSTER])
+    reader.follow("multi-datacenter.md", skip=[BY_FILES, PLAIN_FEDERATION])
+    reader.follow("mesh.md", MESH_CLUSTER)
+    reach_db_from_dc2(reader)
+    assert_secured(reader.host("10.0.0.9"))
+    assert_secured(reader.host("10.1.0.1"))
+
+    survivor = "10.0.0.3"
+    reader.type("troupe kv put before outage\ntroupe kv get -stale before  # => outage", survivor)
+    for lost in ("10.0.0.1", "10.0.0.2"):
+        reader.host(lost).power_off()
+    [inspect], [export], [recover, verify] = (
+        runbook.blocks("runbook/quorum-loss.md", heading) for heading in ("Choose the survivor", "Save its data", "Recover one server")
+    )
+    stop, start, new_token = re.findall(r"`(systemctl .*?|troupe secure token.*?)`", (DOCS / "runbook/quorum-loss.md").read_text())
+    reader.type(f"{stop}\n{inspect}{export}{recover}{start}\n{verify.strip()}  # => leader\n{new_token}", survivor)
+    _, join_server = sections("production.md")["Add servers and clients"][0]
+    for replacement in ("10.0.0.4", "10.0.0.5"):
+        reader.type(join_server, replacement)
+    reader.type("troupe operator autopilot state  # => Failure Tolerance: 1", survivor)
+
+    reader.type("troupe kv get before  # => outage\ntroupe kv put after recovery\ncurl -I 127.0.0.1:9191  # => 200 OK", "10.0.0.9")
+    reader.type("troupe kv get -datacenter=dc1 after  # => recovery\ntroupe operator replication status  # => ok", "10.1.0.1")

@@ -1,0 +1,36 @@
+"""The commands of the README and the first guides, as written. faults/reader.py has the conventions."""
+
+import pytest
+
+from faults.manual.steps import assert_not_run
+from faults.reader import ROOT, commands, sections
+
+
+def test_commands_that_other_tests_run_are_on_their_pages():
+    assert_not_run("getting-started.md", "    apt install ./troupe_")  # tests/package
+    assert_not_run(ROOT / "README.md", "    deploy/run")  # tests/package
+    assert_not_run(ROOT / "README.md", "    tests/run")
+
+
+def test_a_block_is_split_into_commands_and_expected_output():
+    block = "# On 10.0.0.2\na \\\n  b\n\nc '{\n}'   # => it's there\n"
+    assert commands(block) == [("a \\\n  b", None), ("c '{\n}'", "it's there")]
+
+
+@pytest.mark.parametrize("command", ["troupe kv get missing", "curl localhost:8500/v1/kv/missing", "export A=$(false)"])
+def test_a_failing_command_fails_the_guide(reader, development_server, command):
+    with pytest.raises(AssertionError):
+        reader.type(command)
+
+
+def test_getting_started(reader):
+    reader.follow("getting-started.md")
+    [script] = [text for language, text in sections("getting-started.md")["Register a service"] if language == "python"]
+    (reader.host().home / "register.py").write_text(script)
+    has_library, _ = reader.host().run("python3 -c 'import consul'")
+    if has_library:
+        reader.type("python3 register.py")
+
+
+def test_the_readme(reader, development_server):
+    reader.follow("../../README.md")
