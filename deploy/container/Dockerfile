@@ -10,6 +10,12 @@ ARG JOBS
 RUN deploy/build troupe
 RUN deploy/container/rootfs build/deploy/agent/troupe /tmp && mkdir /rootfs && tar --numeric-owner -xpf /tmp/rootfs.tar -C /rootfs
 
+# For other distributions: docker build -f deploy/container/Dockerfile --target tarball --output . .
+FROM build AS pack
+RUN mkdir /out && deploy/tarball build/deploy/agent/troupe /out
+FROM scratch AS tarball
+COPY --from=pack /out/ /
+
 # deploy/image reads the stages below too: keep each instruction on one line, and commands in JSON form.
 FROM scratch AS unprivileged
 COPY --from=build /rootfs/ /

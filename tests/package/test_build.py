@@ -216,3 +216,24 @@ def test_the_demo_finds_the_build_folder_and_names_missing_tools(checkout):
         environment = {"PATH": str(checkout.path), "BUILD_DIR": str(checkout.path / "other")}
         done = subprocess.run([sys.executable, DEPLOY / "demo", *options], env=environment, capture_output=True, text=True)
         assert done.returncode == 1 and "apt-get install" in done.stderr and package in done.stderr
+
+
+@pytest.mark.parametrize(
+    ("os_release", "status", "message"),
+    [
+        ('PRETTY_NAME="Ubuntu 22.04"\nVERSION_CODENAME=jammy', 1, "Ubuntu 22.04 cannot build troupe"),
+        ('PRETTY_NAME="Linux Mint 21"\nVERSION_CODENAME=vanessa\nUBUNTU_CODENAME=jammy', 1, "Linux Mint 21 cannot build troupe"),
+        ('PRETTY_NAME="Debian 11"\nVERSION_CODENAME=bullseye', 1, "Debian 11 cannot build troupe"),
+        ('PRETTY_NAME="Ubuntu 24.04"\nVERSION_CODENAME=noble', 0, "Building on Ubuntu 24.04 is untested"),
+        ('PRETTY_NAME="Debian 13"\nVERSION_CODENAME=trixie', 0, "Installing absent"),
+    ],
+)
+def test_a_distribution_that_cannot_build_is_refused_before_apt_runs(checkout, os_release, status, message):
+    checkout.write("os-release", os_release)
+    checkout.write("deploy/dependencies", (DEPLOY / "dependencies").read_text().replace("/etc/os-release", "os-release"))
+    checkout.write("deploy/packages.txt", "[build]\nabsent")
+    checkout.fake("id", "echo 1000")
+    checkout.fake("sudo", "cat >/dev/null; touch ran-apt")
+    output = checkout.run("SKIP_PACKAGES=0 deploy/build --install-only </dev/null", status)
+    assert message in output
+    assert ("--target tarball" in output, (checkout.path / "ran-apt").exists()) == (status == 1, status == 0)
