@@ -1,8 +1,9 @@
-"""Runs the pods of workloads as processes: each pod in a network namespace, each container in a read-only root
-that holds only the agent, busybox and their libraries. /etc/hosts stands in for the cluster's DNS. Services resolve to their pods."""
+"""Runs the pods of workloads: each pod in a network namespace, each container in a PID namespace, within limits, and in a read-only root
+that holds only the agent, tini, busybox and their libraries. /etc/hosts stands in for the cluster's DNS. Services resolve to their pods."""
 
 import base64
 import contextlib
+import http.client
 import os
 import pathlib
 import re
@@ -13,14 +14,19 @@ import socket
 import subprocess
 
 from faults import namespaces
-from support.agent import BINARY
+from faults.container_limits import Limits
+from support.agent import BINARY, TIMEOUT_FACTOR, wait_for
 from support.peering_wire import Forwarder
+
+# What OpenShift's admission gives a pod that names no user. The image has no such account.
+ASSIGNED_IDENTITY = {"runAsUser": 1000650000, "runAsGroup": 0, "fsGroup": 1000650000}
 
 
 def make_image(root):
     busybox = shutil.which("busybox")
-    libraries = re.findall(r"(/\S+) \(0x", subprocess.run(["ldd", BINARY, busybox], capture_output=True, text=True, check=False).stdout)
-    for target, source in {"/usr/bin/troupe": BINARY, "/bin/busybox": busybox, **{each: each for each in libraries}}.items():
+    programs = {"/usr/bin/troupe": BINARY, "/bin/busybox": busybox, "/usr/bin/tini": shutil.which("tini")}
+    libraries = re.findall(r"(/\S+) \(0x", subprocess.run(["ldd", *programs.values()], capture_output=True, text=True, check=False).stdout)
+    for target, source in {**programs, **{each: each for each in libraries}}.items():
         (root / target[1:]).parent.mkdir(parents=True, exist_ok=True)
         shutil.copy(source, root / target[1:])
     for applet in set(subprocess.check_output([busybox, "--list"], text=True).split()) - {"busybox"}:
@@ -33,15 +39,91 @@ def make_image(root):
         (root / file).touch()
 
 
+def children(pid):
+    return [int(each) for each in pathlib.Path(f"/proc/{pid}/task/{pid}/children").read_text().split()]
+
+
+class Container:
+    """`process` exits as the container's PID 1 does, whose PID on the host is `pid`."""
+
+    def __init__(self, pod, spec):
+        self.pod, self.spec, self.pid = pod, spec, None
+        self.limits = Limits(int(spec["resources"].get("limits", {}).get("memory", "512Mi").removesuffix("Mi")) << 20)
+        pod.kubelet.cleanup.callback(self.limits.close)
+        image = pod.kubelet.image
+        mounts = [(pod.home / "hosts", "/etc/hosts", True), *((path, path, False) for path in ("/dev/null", "/dev/urandom"))]
+        folders = [(pod.volume(each["name"]), each["mountPath"], each.get("readOnly")) for each in spec.get("volumeMounts", [])]
+        # The agent sizes itself by these.
+        folders += [(folder, f"/sys/fs/cgroup/{controller}", True) for controller, folder in self.limits.cgroups.items()]
+        for _, to, _ in folders:
+            (image / to[1:]).mkdir(parents=True, exist_ok=True)
+        steps = [
+            ["mount", "-n", "-o", "rbind,ro" if read_only else "rbind", str(source), f"{image}{to}"]
+            for source, to, read_only in [(image, "", spec["securityContext"]["readOnlyRootFilesystem"]), *mounts, *folders]
+        ]
+        steps += [["mount", "-n", "-t", "proc", "proc", f"{image}/proc"], ["exec", *self.as_user(*spec["command"], *spec.get("args", []))]]
+        unshare = ["unshare", "--mount", "--cgroup", "--pid", "--kill-child", "sh", "-ec", "\n".join(map(shlex.join, steps))]
+        with open(pod.home / f"{spec['name']}.log", "ab") as log:
+            command = self.limits.command(*pod.network.command(*unshare))
+            self.process = subprocess.Popen(command, env=self.environment(), stdout=log, stderr=log, start_new_session=True)
+
+    def wait_until_started(self):
+        def find_pid():
+            assert self.process.poll() is None, self.pod.log()
+            return next((pid for pid in children(self.process.pid) if self.pod.kubelet.image.samefile(f"/proc/{pid}/root")), None)
+
+        self.pid = wait_for(find_pid, 30, what=f"the start of {self.spec['name']}")
+
+    def as_user(self, *words):
+        identity = self.pod.identity | self.spec["securityContext"]
+        user = [f"--userspec=+{identity['runAsUser']}:+{identity['runAsGroup']}", f"--groups=+{identity['fsGroup']}"]
+        return ["setpriv", "--no-new-privs", "/usr/sbin/chroot", *user, str(self.pod.kubelet.image), *words]
+
+    def environment(self):
+        environment = dict(self.pod.environment)
+        for each in self.spec.get("env", []):
+            field = each.get("valueFrom", {}).get("fieldRef", {}).get("fieldPath")
+            environment[each["name"]] = (
+                self.pod.fields[field] if field else re.sub(r"\$\((\w+)\)", lambda m: environment[m[1]], each.get("value", ""))
+            )
+        return environment
+
+    def run(self, *words, timeout=60, **variables):
+        """Like `kubectl exec`. As with containerd, a timeout kills only the command itself."""
+        command = self.limits.command("nsenter", f"--target={self.pid}", "--net", "--mount", "--cgroup", "--pid", *self.as_user(*words))
+        pipes = {"stdin": subprocess.DEVNULL, "stdout": subprocess.PIPE, "stderr": subprocess.PIPE}
+        with subprocess.Popen(command, env=self.environment() | variables, text=True, **pipes) as process:
+            try:
+                output = process.communicate(timeout=timeout * TIMEOUT_FACTOR)
+            except subprocess.TimeoutExpired:
+                for pid in children(process.pid):
+                    os.kill(pid, signal.SIGKILL)
+                output = "", "timed out"
+            return subprocess.CompletedProcess(words, process.wait(), *output)
+
+    def processes(self):
+        """The names of all its processes, zombies included, by their PID in the container."""
+        names = {}
+        for folder in pathlib.Path(f"/proc/{self.pid}/root/proc").glob("[0-9]*"):
+            with contextlib.suppress(FileNotFoundError, ProcessLookupError):
+                names[int(folder.name)] = (folder / "comm").read_text().strip()
+        return names
+
+    def signal_program(self, how):
+        """From the host, since PID 1 ignores a SIGSTOP from within. An init process is passed over."""
+        is_init = pathlib.Path(f"/proc/{self.pid}/comm").read_text() == "tini\n"
+        os.kill(children(self.pid)[0] if is_init else self.pid, how)
+
+
 class Pod:
     def __init__(self, kubelet, namespace, name, spec, node):
         self.kubelet, self.namespace, self.name, self.spec = kubelet, namespace, name, spec
-        self.containers = {each["name"]: each for each in spec["containers"]}
+        self.identity = ASSIGNED_IDENTITY | spec["securityContext"]
         number = len(kubelet.pods) + 1
         self.ip, self.home, self.network = f"10.7.0.{number}", kubelet.home / f"pod-{number}", namespaces.network()
         kubelet.switch.connect(f"p{number}", self.network, self.ip)
         self.fields = {"status.podIP": self.ip, "metadata.name": name, "spec.nodeName": node}
-        self.processes, self.environment = {}, {"PATH": "/usr/bin:/bin"}
+        self.containers, self.environment = {}, {"PATH": "/usr/bin:/bin"}
         self.write_volumes()
         if spec["automountServiceAccountToken"]:
             self.mount_service_account()
@@ -55,9 +137,9 @@ class Pod:
         shutil.copyfile(api.ca_file, folder / "ca.crt")
         with self.network.entered():
             listener = socket.create_server(("127.0.0.1", 443))
-        self.kubelet.forwarders.enter_context(Forwarder(("127.0.0.1", api.port), listener))
+        self.kubelet.cleanup.enter_context(Forwarder(("127.0.0.1", api.port), listener))
         self.environment |= {"KUBERNETES_SERVICE_HOST": "127.0.0.1", "KUBERNETES_SERVICE_PORT": "443"}
-        for container in self.containers.values():
+        for container in self.spec["containers"]:
             container["volumeMounts"].append({"name": "account", "mountPath": "/var/run/secrets/kubernetes.io/serviceaccount"})
 
     def volume(self, name):
@@ -69,7 +151,7 @@ class Pod:
             return folder
         folder = self.home / name if source else self.kubelet.home / f"claim-{self.namespace}-{name}-{self.name}"
         folder.mkdir(parents=True, exist_ok=True)
-        os.chown(folder, 0, self.spec["securityContext"]["fsGroup"])
+        os.chown(folder, 0, self.identity["fsGroup"])
         folder.chmod(0o2775)
         return folder
 
@@ -92,87 +174,79 @@ class Pod:
     def set_hosts(self, lines):
         (self.home / "hosts").write_text("\n".join(["127.0.0.1 localhost", *lines, ""]))
 
-    def command(self, container, words, **variables):
-        image, identity = self.kubelet.image, self.spec["securityContext"] | container["securityContext"]
-        environment = dict(self.environment)
-        for each in container.get("env", []):
-            field = each.get("valueFrom", {}).get("fieldRef", {}).get("fieldPath")
-            environment[each["name"]] = (
-                self.fields[field] if field else re.sub(r"\$\((\w+)\)", lambda m: environment[m[1]], each.get("value", ""))
-            )
-        mounts = [(image, "", container["securityContext"]["readOnlyRootFilesystem"]), (self.home / "hosts", "/etc/hosts", True)]
-        mounts += [(path, path, False) for path in ("/proc", "/dev/null", "/dev/urandom")]
-        for each in container["volumeMounts"]:
-            (image / each["mountPath"][1:]).mkdir(parents=True, exist_ok=True)
-            mounts.append((self.volume(each["name"]), each["mountPath"], each.get("readOnly")))
-        steps = [
-            ["mount", "-n", "-o", "rbind,ro" if read_only else "rbind", str(source), f"{image}{to}"] for source, to, read_only in mounts
-        ]
-        enter = ["unshare", f"--root={image}", f"--setuid={identity['runAsUser']}", f"--setgid={identity['runAsGroup']}"]
-        steps.append(["exec", "setpriv", "--no-new-privs", *enter, *words])
-        return self.network.command("unshare", "--mount", "sh", "-ec", "\n".join(map(shlex.join, steps))), environment | variables
-
     def start(self):
-        for container in self.spec.get("initContainers", []):
-            command, environment = self.command(container, container["command"])
-            subprocess.run(command, env=environment, check=True)
-        for name, container in self.containers.items():
-            command, environment = self.command(container, container["command"] + container.get("args", []))
-            with open(self.home / f"{name}.log", "ab") as log:
-                self.processes[name] = subprocess.Popen(command, env=environment, stdout=log, stderr=log, start_new_session=True)
+        for spec in self.spec.get("initContainers", []):
+            assert Container(self, spec).process.wait(30) == 0, self.log()
+        for spec in self.spec["containers"]:
+            self.containers[spec["name"]] = Container(self, spec)
+            self.containers[spec["name"]].wait_until_started()
+
+    @property
+    def main(self):
+        return next(iter(self.containers.values()))
 
     def run(self, *words, **variables):
-        """Like `kubectl exec`."""
-        command, environment = self.command(self.containers["agent"], words, **variables)
-        return subprocess.run(command, env=environment, capture_output=True, text=True, timeout=60, check=False)
+        return self.main.run(*words, **variables)
+
+    def port(self, name):
+        [number] = [each["containerPort"] for each in self.main.spec["ports"] if each["name"] == name]
+        return number
+
+    def get(self, port, path, timeout=10):
+        """The status and the body of the response at a named port."""
+        with self.network.entered(), contextlib.closing(http.client.HTTPConnection(self.ip, self.port(port), timeout)) as connection:
+            connection.request("GET", path)
+            response = connection.getresponse()
+            return response.status, response.read().decode()
 
     def passes(self, kind):
-        for name, process in self.processes.items():
-            assert process.poll() is None, f"{self.name}/{name} has exited:\n{self.log()}"
-        agent = self.containers["agent"]
-        probe = agent[f"{kind}Probe"]
+        for name, container in self.containers.items():
+            assert container.process.poll() is None, f"{self.name}/{name} has exited:\n{self.log()}"
+        probe = self.main.spec[f"{kind}Probe"]
         if "exec" in probe:
-            return self.run(*probe["exec"]["command"]).returncode == 0
-        [port] = [each["containerPort"] for each in agent["ports"] if each["name"] == probe["tcpSocket"]["port"]]
-        with self.network.entered(), socket.socket() as connection:
-            return connection.connect_ex((self.ip, port)) == 0
+            return self.run(*probe["exec"]["command"], timeout=probe["timeoutSeconds"]).returncode == 0
+        try:
+            if request := probe.get("httpGet"):
+                return 200 <= self.get(request["port"], request["path"], probe["timeoutSeconds"])[0] < 400
+            with self.network.entered(), socket.create_connection((self.ip, self.port(probe["tcpSocket"]["port"]))):
+                return True
+        except OSError:
+            return False
 
     def log(self):
         return "".join(file.read_text(errors="replace") for file in sorted(self.home.glob("*.log")))
 
     def stop(self, how=signal.SIGTERM):
-        if not self.processes:
-            return
-        for process in self.processes.values():
-            process.send_signal(how)
-        for process in self.processes.values():
-            process.wait(30)
-            try:
-                os.killpg(process.pid, signal.SIGKILL)
-            except ProcessLookupError:
-                pass
-        self.processes = {}
+        """Signals each container's PID 1, and returns the exit codes."""
+        for container in self.containers.values():
+            if container.process.poll() is None:
+                os.kill(container.pid or container.process.pid, how)
+        codes = {name: container.process.wait(30) for name, container in self.containers.items()}
+        self.containers = {}
         self.network.run("ip", "address", "flush", "dev", "eth0")
+        return codes
 
 
 class Kubelet:
     def __init__(self, api, home: pathlib.Path):
         self.api, self.home, self.image, self.pods = api, home, home / "image", []
-        self.switch, self.forwarders = namespaces.switch(), contextlib.ExitStack()
+        self.switch, self.cleanup = namespaces.switch(), contextlib.ExitStack()
         make_image(self.image)
 
-    def start(self, namespace, resource, name, suffix):
-        """`suffix` is a server's ordinal, or a client's node. The pod gets an address that no other has had."""
+    def start(self, namespace, resource, name, suffix, prepare=None):
+        """`suffix` is a server's ordinal, or a client's node. The pod gets an address that no other has had, and is given to `prepare`."""
         workload = self.api.must("GET", f"/apis/apps/v1/namespaces/{namespace}/{resource}/{name}")["spec"]
         pod = Pod(self, namespace, f"{name}-{suffix}", workload["template"]["spec"], str(suffix))
         pod.labels = workload["template"]["metadata"]["labels"]
         self.pods.append(pod)
+        if prepare:
+            prepare(pod)
         pod.start()
         return pod
 
     def publish_dns(self, only_own=False, also=None):
         """The records of headless Services and of `also`. `only_own`: each pod's resolver does not know the other pods yet."""
-        running, records = [pod for pod in self.pods if pod.processes], []
+        running, records = [pod for pod in self.pods if pod.containers], []
         for service in self.api.must("GET", "/api/v1/services")["items"]:
             spec, metadata = service["spec"], service["metadata"]
             for pod in running if spec["clusterIP"] == "None" or metadata["name"] == also else []:
@@ -183,9 +257,9 @@ class Kubelet:
             pod.set_hosts([line for owner, line in records if owner is pod or not only_own])
 
     def close(self):
-        self.forwarders.close()
-        for pod in self.pods:
-            pod.stop(signal.SIGKILL)
-            pod.network.close()
+        with self.cleanup:
+            for pod in self.pods:
+                pod.stop(signal.SIGKILL)
+                pod.network.close()
         self.switch.close()
         shutil.rmtree(self.home)

@@ -1,6 +1,7 @@
 # The readiness probe: ready.sh server|client [TOKEN_FILE]
 # During an upgrade, old pods run this file too, with their old arguments and variables.
-get() { wget -q -Y off -O - "http://127.0.0.1:8500/v1/status/$1"; }
+# When the probe times out, the runtime kills only this shell, so each command needs a timeout of its own.
+get() { timeout 10 wget -q -Y off -O - "http://127.0.0.1:8500/v1/status/$1"; }
 fail() { echo "$1"; exit 1; }
 
 # DNS needs a valid token, but no leader. A narrowed policy or another domain may hide this name.
@@ -28,4 +29,4 @@ get leader | grep -q : && get peers | grep -qF "\"$address\"" || fail "there is 
 check_dns
 # A rolling update must not stop the next server before this one votes. This passes if an operator has deleted the
 # management token: that must not take all servers out of their Service.
-! troupe operator raft list-peers ${2:+"-token-file=$2"} | grep -F " $address " | grep -qw false || fail "this server does not vote yet"
+! timeout 15 troupe operator raft list-peers ${2:+"-token-file=$2"} | grep -F " $address " | grep -qw false || fail "this server does not vote yet"

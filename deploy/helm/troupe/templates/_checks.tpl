@@ -1,6 +1,9 @@
 {{/* Refuses values that the schema cannot. */}}
 {{- define "troupe.check" -}}
 {{- $v := .Values }}{{ $federation := $v.federation }}
+{{- if eq (toString $v.enabled) "false" }}
+  {{- fail "enabled=false needs a parent chart whose dependency has the condition NAME.enabled" }}
+{{- end }}
 {{- if and $v.acls.enabled (not $v.tls.enabled) }}
   {{- fail "acls.enabled needs tls.enabled: without TLS, any pod can impersonate a server" }}
 {{- end }}
@@ -54,6 +57,16 @@
 {{- $before := dig "metadata" "annotations" "troupe/fixed-values" "" $installed }}
 {{- if and $before (ne $before (include "troupe.fixedValues" .)) }}
   {{- fail (printf "these values cannot change in a running datacenter: it has %s, not %s" $before (include "troupe.fixedValues" .)) }}
+{{- end }}
+{{- /* Under another name, the servers would start with empty volumes and new secrets. */}}
+{{- if and .Release.IsUpgrade (ne (dig "metadata" "labels" "app.kubernetes.io/name" "" $installed) (include "troupe.app" .)) }}
+  {{- range (lookup "v1" "ConfigMap" .Release.Namespace "").items }}
+    {{- $annotations := .metadata.annotations | default dict }}
+    {{- if and (eq (get $annotations "meta.helm.sh/release-name") $.Release.Name)
+          (hasPrefix (printf "datacenter=%s " $v.datacenter) (get $annotations "troupe/fixed-values")) }}
+      {{- fail (printf "nameOverride and fullnameOverride cannot change in a running datacenter: its servers are %s" .metadata.name) }}
+    {{- end }}
+  {{- end }}
 {{- end }}
 {{- end }}
 

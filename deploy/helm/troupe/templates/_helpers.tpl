@@ -1,18 +1,28 @@
 {{/* `helm upgrade --reuse-values` omits the defaults of values that the old chart lacked. Read those as (.parent).child. */}}
 
+{{- define "troupe.app" -}}
+{{ .Values.nameOverride | default "troupe" }}
+{{- end }}
+
 {{- define "troupe.name" -}}
-{{- ternary .Release.Name (printf "%s-troupe" .Release.Name) (contains "troupe" .Release.Name) | trunc 44 | trimSuffix "-" -}}
+{{- $app := include "troupe.app" . }}
+{{- .Values.fullnameOverride | default (ternary .Release.Name (printf "%s-%s" .Release.Name $app) (contains $app .Release.Name)) | trunc 44 | trimSuffix "-" -}}
 {{- end }}
 
 {{- define "troupe.selector" -}}
-app.kubernetes.io/name: troupe
+app.kubernetes.io/name: {{ include "troupe.app" . | quote }}
+app.kubernetes.io/instance: {{ .Release.Name | quote }}
+{{- end }}
+
+{{/* Not the agents' name, by which the DNS Service and their PodMonitor select. */}}
+{{- define "troupe.syncSelector" -}}
+app.kubernetes.io/name: {{ include "troupe.app" . }}-sync
 app.kubernetes.io/instance: {{ .Release.Name | quote }}
 {{- end }}
 
 {{- define "troupe.labels" -}}
-{{ include "troupe.selector" . }}
-app.kubernetes.io/version: {{ .Chart.AppVersion | quote }}
-app.kubernetes.io/managed-by: {{ .Release.Service }}
+{{- $own := dict "app.kubernetes.io/version" .Chart.AppVersion "app.kubernetes.io/managed-by" .Release.Service }}
+{{- merge $own (include "troupe.selector" . | fromYaml) (.Values.commonLabels | default dict) | toYaml }}
 {{- end }}
 
 {{/* Takes the root and the suffix of the object's name. */}}
@@ -46,24 +56,37 @@ labels:
 - { name: grpc, port: {{ include "troupe.grpcPort" . }}, targetPort: grpc }
 {{- end }}
 
-{{/* Takes the root and the workload's values. */}}
+{{/* Takes defaults and a user's values. Unlike `merge`, it lets false and 0 win, and null remove a key. */}}
+{{- define "troupe.override" -}}
+{{- $result := first . }}
+{{- range $key, $value := last . }}
+  {{- if kindIs "invalid" $value }}{{ $_ := unset $result $key }}{{ else }}{{ $_ := set $result $key $value }}{{ end }}
+{{- end }}
+{{- toJson $result }}
+{{- end }}
+
+{{/* The next three take the root and the workload's values. Their defaults are not in values.yaml, where --reuse-values would miss them. */}}
+
+{{- define "troupe.podSecurityContext" -}}
+{{- $context := dict "runAsNonRoot" true "fsGroupChangePolicy" "OnRootMismatch" "seccompProfile" (dict "type" "RuntimeDefault") }}
+{{- if not (first .).Values.clusterAssignsUID }}
+  {{- $context = merge $context (dict "runAsUser" 65532 "runAsGroup" 65532 "fsGroup" 65532) }}
+{{- end }}
+{{- include "troupe.override" (list $context (last .).podSecurityContext) }}
+{{- end }}
+
 {{- define "troupe.anyPod" -}}
 {{- $ := first . }}{{ $own := last . -}}
 enableServiceLinks: false
-securityContext:
-  runAsNonRoot: true
-  runAsUser: 65532
-  runAsGroup: 65532
-  fsGroup: 65532
-  fsGroupChangePolicy: OnRootMismatch
-  seccompProfile: { type: RuntimeDefault }
-{{- with $.Values.image.pullSecrets }}
-imagePullSecrets:
-  {{- range . }}
-  - name: {{ quote . }}
-  {{- end }}
+securityContext: {{ include "troupe.podSecurityContext" . }}
+{{- $pullSecrets := list }}
+{{- range concat $.Values.image.pullSecrets ($.Values.imagePullSecrets | default list) (($.Values.global).imagePullSecrets | default list) }}
+  {{- $pullSecrets = append $pullSecrets (ternary . (dict "name" .) (kindIs "map" .)) }}
 {{- end }}
-{{- range $key, $value := pick $own "nodeSelector" "tolerations" "topologySpreadConstraints" "priorityClassName" }}
+{{- with $pullSecrets }}
+imagePullSecrets: {{ uniq . | toJson }}
+{{- end }}
+{{- range $key, $value := pick $own "nodeSelector" "affinity" "tolerations" "topologySpreadConstraints" "priorityClassName" "terminationGracePeriodSeconds" }}
 {{- if $value }}
 {{ $key }}: {{ toJson $value }}
 {{- end }}
@@ -71,12 +94,24 @@ imagePullSecrets:
 {{- end }}
 
 {{- define "troupe.anyContainer" -}}
-image: {{ printf "%s:%s" .Values.image.repository (.Values.image.tag | default .Chart.AppVersion) | quote }}
-imagePullPolicy: {{ .Values.image.pullPolicy }}
-securityContext:
-  allowPrivilegeEscalation: false
-  readOnlyRootFilesystem: true
-  capabilities: { drop: [ALL] }
+{{- $ := first . -}}
+image: {{ printf "%s:%s" $.Values.image.repository ($.Values.image.tag | default $.Chart.AppVersion) | quote }}
+imagePullPolicy: {{ $.Values.image.pullPolicy }}
+{{- $context := dict "allowPrivilegeEscalation" false "readOnlyRootFilesystem" true "capabilities" (dict "drop" (list "ALL")) }}
+securityContext: {{ include "troupe.override" (list $context (last .).securityContext) }}
+{{- end }}
+
+{{/* Takes the workload's values and its probes by name. */}}
+{{- define "troupe.probes" -}}
+{{- $own := first . }}
+{{- range $name, $probe := last . }}
+{{ $name }}: {{ include "troupe.override" (list $probe (get $own $name | default dict)) }}
+{{- end }}
+{{- end }}
+
+{{/* Empty if image.tag names a release whose sync lacks -metrics-addr. */}}
+{{- define "troupe.syncHasMetrics" -}}
+{{ if not (regexMatch `^v?0\.1[0-2]\.` .Values.image.tag) }}true{{ end }}
 {{- end }}
 
 {{/* Takes the values under `backups`. */}}
@@ -96,6 +131,17 @@ securityContext:
 {{- toJson $config }}
 {{- end }}
 
+{{/* server.affinity, and the term that keeps the servers apart. */}}
+{{- define "troupe.serverAffinity" -}}
+{{- $labels := set (include "troupe.selector" . | fromYaml) "app.kubernetes.io/component" "server" }}
+{{- $term := dict "topologyKey" "kubernetes.io/hostname" "labelSelector" (dict "matchLabels" $labels) }}
+{{- if eq .Values.server.antiAffinity "preferred" }}{{ $term = dict "weight" 100 "podAffinityTerm" $term }}{{ end }}
+{{- $key := printf "%sDuringSchedulingIgnoredDuringExecution" .Values.server.antiAffinity }}
+{{- $affinity := deepCopy (.Values.server.affinity | default dict) }}
+{{- $anti := $affinity.podAntiAffinity | default dict }}
+{{- set $affinity "podAntiAffinity" (set $anti $key (prepend (get $anti $key | default list) $term)) | toJson }}
+{{- end }}
+
 {{/* The templates below take the root and the role, "server" or "client". */}}
 
 {{- define "troupe.serviceAccount" }}
@@ -104,7 +150,7 @@ apiVersion: v1
 kind: ServiceAccount
 metadata:
   {{- include "troupe.metadata" (list $ (printf "-%s" $role)) | nindent 2 }}
-  {{- with (index $.Values $role).serviceAccountAnnotations }}
+  {{- with (get $.Values (ternary "syncCatalog" $role (eq $role "sync"))).serviceAccountAnnotations }}
   annotations: {{ toJson . }}
   {{- end }}
 automountServiceAccountToken: false
@@ -163,14 +209,15 @@ chart.json: |
   {{- include "troupe.config" . | nindent 2 }}
 extra.json: |
   {{- toPrettyJson (get $.Values $role).extraConfig | nindent 2 }}
-{{ ($.Files.Glob (ternary "files/*.sh" "files/{start,ready}.sh" (eq $role "server"))).AsConfig }}
+{{ ($.Files.Glob (ternary "files/*.sh" "files/{start,live,ready}.sh" (eq $role "server"))).AsConfig }}
 {{- end }}
 
 {{- define "troupe.podMetadata" -}}
 {{- $ := first . }}{{ $role := last . -}}
 labels:
-  {{- include "troupe.labels" $ | nindent 2 }}
-  app.kubernetes.io/component: {{ $role }}
+  {{- $labels := include "troupe.labels" $ | fromYaml }}
+  {{- $selector := set (include "troupe.selector" $ | fromYaml) "app.kubernetes.io/component" $role }}
+  {{- merge $selector ((get $.Values $role).podLabels | default dict) $labels | toYaml | nindent 2 }}
 annotations:
   {{- $own := dict "checksum/config" (include "troupe.files" . | sha256sum) "kubectl.kubernetes.io/default-container" "agent" }}
   {{- merge $own (get $.Values $role).podAnnotations | toYaml | nindent 2 }}
@@ -178,6 +225,7 @@ annotations:
 
 {{- define "troupe.pod" -}}
 {{- $ := first . }}{{ $role := last . }}{{ $own := get $.Values $role -}}
+{{- if eq $role "server" }}{{ $own = set (deepCopy $own) "affinity" (include "troupe.serverAffinity" $ | fromJson) }}{{ end -}}
 serviceAccountName: {{ include "troupe.name" $ }}-{{ $role }}
 automountServiceAccountToken: false
 {{ include "troupe.anyPod" (list $ $own) }}
@@ -205,7 +253,7 @@ volumes:
 {{- end }}
 
 {{- define "troupe.container" -}}
-{{ include "troupe.anyContainer" . }}
+{{ include "troupe.anyContainer" (list (first .) (get (first .).Values (last .))) }}
 volumeMounts:
   - { name: config, mountPath: /troupe/config, readOnly: true }
   - { name: secrets, mountPath: /troupe/secrets, readOnly: true }
@@ -215,8 +263,9 @@ volumeMounts:
 {{- $ := first . }}{{ $role := last . }}{{ $own := get $.Values $role -}}
 {{- $wanPorts := and (eq $role "server") $.Values.federation.hostPorts -}}
 name: agent
-command: [/bin/sh, /troupe/config/start.sh]
-{{ include "troupe.container" $ }}
+{{- /* `command` replaces the image's entrypoint. tini reaps the orphans of probes, also while the agent hangs. */}}
+command: [tini, --, /bin/sh, /troupe/config/start.sh]
+{{ include "troupe.container" . }}
   - { name: data, mountPath: /troupe/data{{ if ($own.storage).claimName }}, subPathExpr: $(NODE){{ end }} }
   {{- $mounted := list }}
   {{- range $own.extraVolumeMounts }}{{ $mounted = append $mounted (clean .mountPath) }}{{ end }}
@@ -256,13 +305,13 @@ ports:
   - { name: wan-udp, containerPort: 8302, protocol: UDP{{ if $wanPorts }}, hostPort: 8302{{ end }} }
   {{- end }}
 {{- /* Only readiness depends on other pods: a restart does not bring back a quorum. */}}
-startupProbe: { tcpSocket: { port: dns-tcp }, periodSeconds: 2, failureThreshold: 900 }
-livenessProbe: { tcpSocket: { port: dns-tcp }, periodSeconds: 10, timeoutSeconds: 5, failureThreshold: 6 }
-readinessProbe:
-  {{- $token := ternary (include "troupe.admin" $) "client" (eq $role "server") }}
-  exec:
-    command: [/bin/sh, /troupe/config/ready.sh, {{ $role }}{{ if $.Values.acls.enabled }}, /troupe/secrets/{{ $token }}-token{{ end }}]
-  periodSeconds: 5
-  timeoutSeconds: 10
+{{- $ready := list "/bin/sh" "/troupe/config/ready.sh" $role }}
+{{- if $.Values.acls.enabled }}
+  {{- $ready = append $ready (printf "/troupe/secrets/%s-token" (ternary (include "troupe.admin" $) "client" (eq $role "server"))) }}
+{{- end }}
+{{- include "troupe.probes" (list $own (dict
+      "startupProbe" (dict "tcpSocket" (dict "port" "dns-tcp") "periodSeconds" 2 "failureThreshold" 900)
+      "livenessProbe" (dict "exec" (dict "command" (list "/bin/sh" "/troupe/config/live.sh")) "periodSeconds" 10 "timeoutSeconds" 10 "failureThreshold" 6)
+      "readinessProbe" (dict "exec" (dict "command" $ready) "periodSeconds" 5 "timeoutSeconds" 10))) }}
 resources: {{ toJson $own.resources }}
 {{- end }}

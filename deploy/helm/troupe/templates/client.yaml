@@ -16,6 +16,9 @@ kind: DaemonSet
 metadata:
   {{- $metadata | nindent 2 }}
 spec:
+  {{- with .Values.client.updateStrategy }}
+  updateStrategy: {{ toJson . }}
+  {{- end }}
   selector:
     matchLabels:
       {{- $selector | nindent 6 }}
@@ -25,12 +28,18 @@ spec:
     spec:
       {{- include "troupe.pod" $role | nindent 6 }}
       {{- if (.Values.client.storage).hostPath }}
+      {{- $own := list . .Values.client }}
+      {{- $container := include "troupe.anyContainer" $own | fromYaml }}
+      {{- $user := mergeOverwrite (include "troupe.podSecurityContext" $own | fromJson) $container.securityContext }}
+      {{- if not (hasKey $user "runAsUser") }}
+        {{- fail "client.storage.hostPath needs client.podSecurityContext.runAsUser, to own the directory" }}
+      {{- end }}
       # The kubelet creates the directory as root, and fsGroup does not apply to it.
       initContainers:
         - name: own-data
-          command: [chown, "65532:65532", /troupe/data]
-          {{- $asRoot := dict "runAsUser" 0 "runAsNonRoot" false "capabilities" (dict "add" (list "CHOWN")) }}
-          {{- merge (dict "securityContext" $asRoot) (include "troupe.anyContainer" . | fromYaml) | toYaml | nindent 10 }}
+          command: [chown, "{{ int $user.runAsUser }}:{{ int $user.runAsGroup }}", /troupe/data]
+          {{- $asRoot := dict "runAsUser" 0 "runAsNonRoot" false "capabilities" (dict "add" (list "CHOWN") "drop" (list "ALL")) }}
+          {{- include "troupe.anyContainer" (list . (dict "securityContext" $asRoot)) | nindent 10 }}
           volumeMounts:
             - { name: data, mountPath: /troupe/data }
           resources: {{ toJson .Values.client.resources }}

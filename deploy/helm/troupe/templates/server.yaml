@@ -32,19 +32,11 @@ spec:
       {{- include "troupe.podMetadata" $role | nindent 6 }}
     spec:
       {{- include "troupe.pod" $role | nindent 6 }}
-      affinity:
-        podAntiAffinity:
-          {{- $term := dict "topologyKey" "kubernetes.io/hostname" "labelSelector" (dict "matchLabels" (fromYaml $selector)) }}
-          {{- if eq .Values.server.antiAffinity "required" }}
-          requiredDuringSchedulingIgnoredDuringExecution: [{{ toJson $term }}]
-          {{- else }}
-          preferredDuringSchedulingIgnoredDuringExecution: [{ weight: 100, podAffinityTerm: {{ toJson $term }} }]
-          {{- end }}
       containers:
         - {{ include "troupe.agent" $role | indent 10 | trim }}
         - name: setup
-          command: [/bin/sh, /troupe/config/setup.sh]
-          {{- include "troupe.container" . | nindent 10 }}
+          command: [tini, --, /bin/sh, /troupe/config/setup.sh]
+          {{- include "troupe.container" $role | nindent 10 }}
           env:
             - { name: SERVERS, value: {{ include "troupe.servers" . }} }
             - { name: ADMIN, value: {{ include "troupe.admin" . }} }

@@ -27,13 +27,15 @@ metadata:
   {{- $metadata | nindent 2 }}
 spec:
   replicas: {{ $own.replicas | default 2 }}
-  {{- /* Not the agents' name, by which the DNS Service and the PodMonitor select. */}}
-  {{- $labels := dict "app.kubernetes.io/name" "troupe-sync" "app.kubernetes.io/instance" .Release.Name }}
+  {{- $labels := include "troupe.syncSelector" . | fromYaml }}
   selector:
     matchLabels: {{ toJson $labels }}
   template:
     metadata:
-      labels: {{ toJson $labels }}
+      labels: {{ merge $labels ($own.podLabels | default dict) ($v.commonLabels | default dict) | toJson }}
+      {{- with $own.podAnnotations }}
+      annotations: {{ toJson . }}
+      {{- end }}
     spec:
       serviceAccountName: {{ $name }}-sync
       automountServiceAccountToken: true
@@ -45,8 +47,8 @@ spec:
       {{- end }}
       containers:
         - name: sync
-          {{- include "troupe.anyContainer" . | nindent 10 }}
-          command: [troupe, sync, kubernetes]
+          {{- include "troupe.anyContainer" (list . $own) | nindent 10 }}
+          command: [tini, --, troupe, sync, kubernetes]
           args:
             - -http-addr={{ ternary "https" "http" $v.tls.enabled }}://{{ $name }}.{{ .Release.Namespace }}.svc.{{ $v.clusterDomain }}:{{ include "troupe.apiPort" . }}
             {{- if $v.tls.enabled }}
@@ -58,9 +60,22 @@ spec:
             {{- with $own.sourceNamespace }}
             - -k8s-source-namespace={{ . }}
             {{- end }}
+            {{- if include "troupe.syncHasMetrics" . }}
+            - -metrics-addr=:9102
+            {{- end }}
             {{- range $own.extraArgs }}
             - {{ quote . }}
             {{- end }}
+          {{- with $own.extraEnv }}
+          env: {{ toJson . }}
+          {{- end }}
+          {{- if include "troupe.syncHasMetrics" . }}
+          ports:
+            - { name: metrics, containerPort: 9102 }
+          {{- include "troupe.probes" (list $own (dict
+                "livenessProbe" (dict "httpGet" (dict "path" "/live" "port" "metrics") "periodSeconds" 10 "timeoutSeconds" 5 "failureThreshold" 6)
+                "readinessProbe" (dict "httpGet" (dict "path" "/ready" "port" "metrics") "periodSeconds" 5 "timeoutSeconds" 5))) | trim | nindent 10 }}
+          {{- end }}
           {{- if $v.tls.enabled }}
           volumeMounts:
             - { name: secrets, mountPath: /troupe/secrets, readOnly: true }
