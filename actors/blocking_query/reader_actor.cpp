@@ -11,7 +11,7 @@ namespace troupe::actors::reads {
 
 reader_actor::reader_actor(caf::actor_config& config, io_thread& home, reader_needs needs,
                            answerer role)
-    : io_actor(config, home),
+    : relay_actor(config, home),
       needs_(std::move(needs)),
       role_(role),
       metrics_(*needs_.metrics),
@@ -25,18 +25,17 @@ reader_actor::behavior_type reader_actor::make_behavior() {
   send(needs_.state_machine, m::SubscribeToChanges());
   follow_permissions();
   // From the router.
-  set_default_handler(
-      [this](caf::scheduled_actor* self, caf::message_view& view) -> caf::result<caf::message> {
-        const auto* type = find_request_type(m::type_of(view.content()));
-        if (type == nullptr || type->is.by != role_)
-          return caf::print_and_drop(self, view);
-        const auto read = [&] {
-          type->read(*static_cast<const request_type::message*>(view.content().get(0)), *this);
-        };
-        if (!isolate_request(*this, fault_area::read, type->name(), read))
-          loop_.end_read();
-        return caf::delegated<caf::message>();
-      });
+  on_unmatched([this](envelope message) {
+    const auto* type = find_request_type(message.type());
+    if (type == nullptr || type->is.by != role_)
+      return false;
+    const auto read = [&] {
+      type->read(*static_cast<const request_type::message*>(message.value()), *this);
+    };
+    if (!isolate_request(*this, fault_area::read, type->name(), read))
+      loop_.end_read();
+    return true;
+  });
   return {
       [](const any_request<answerer::state_reader>&) {},
       [this](const m::CancelQuery& cancel) { loop_.cancel({cancel.ticket()}); },

@@ -11,12 +11,12 @@
 #include "actors/blocking_query/read_metrics.hpp"
 #include "actors/blocking_query/reader_needs.hpp"
 #include "actors/runtime/errors.hpp"
-#include "actors/runtime/io_actor.hpp"
+#include "actors/runtime/relay_actor.hpp"
 #include "messages/filter/expression.hpp"
 
 namespace troupe::actors::reads {
 
-class reader_actor : public io_actor<state_reader_actor>, private query_loop::duties {
+class reader_actor : public relay_actor<state_reader_actor>, private query_loop::duties {
  public:
   // Takes the requests whose rule names `role`.
   reader_actor(caf::actor_config& config, io_thread& home, reader_needs needs, answerer role);

@@ -458,7 +458,7 @@ class proxy_configs final : public io_actor<proxy_configs_actor> {
     request(from, caf::infinite, std::move(query))
         .then(
             [this, id](Response& response) {
-              const auto list = attached_list(current_mailbox_element()->content());
+              const auto list = attached_list(*this);
               if (!list && lacks_rows(response))
                 core_.watches().on_failure(id, {m::errc::corrupt, "the response lacks its rows"},
                                            now());

@@ -9,6 +9,7 @@
 #include <caf/typed_event_based_actor.hpp>
 
 #include "actors/runtime/conditions.hpp"
+#include "actors/runtime/envelope.hpp"
 #include "actors/runtime/errors.hpp"
 #include "actors/runtime/exceptions.hpp"
 #include "actors/runtime/failed_sync.hpp"
@@ -159,9 +160,7 @@ void state_machine_state::answer_writers(std::vector<m::CommandResult>& results)
   for (auto& one : std::exchange(*needs_.awaited, {})) {
     if (one.measure != nullptr)
       one.measure->add(elapsed_clock::now() - one.since);
-    caf::response_promise answer(self_->ctrl(), one.promise.source(), one.promise.stages(),
-                                 one.promise.id());
-    answer.deliver(std::move(results.at(one.place)));
+    take_over(*self_, one.promise).deliver(std::move(results.at(one.place)));
   }
 }
 

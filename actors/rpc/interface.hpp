@@ -12,6 +12,7 @@
 
 #include "actors/rpc/request_rule.hpp"
 #include "actors/runtime/protobuf_messages.hpp"
+#include "actors/runtime/signatures.hpp"
 #include "messages/change_set.pb.h"
 
 namespace troupe::actors {
@@ -54,13 +55,13 @@ namespace detail {
 template <class Signature>
 struct signature_says_who_asks;
 template <class In, class Out>
-struct signature_says_who_asks<caf::typed_mpi<caf::detail::type_list<In>, caf::output_tuple<Out>>> {
+struct signature_says_who_asks<handler_signature<In, Out>> {
   static constexpr bool value = std::is_void_v<Out> || says_who_asks<In>;
 };
 template <class Signatures>
 struct all_say_who_asks;
 template <class... Signatures>
-struct all_say_who_asks<caf::detail::type_list<Signatures...>> {
+struct all_say_who_asks<type_list<Signatures...>> {
   static constexpr bool value = (signature_says_who_asks<Signatures>::value && ...);
 };
 
@@ -76,12 +77,11 @@ concept are_told_who_asks = (detail::all_say_who_asks<typename Actors::signature
 template <troupe::actors::answerer who, class... More, class Request>
 requires troupe::actors::takes_request<who, Request>
 struct caf::response_type<
-    caf::detail::type_list<caf::typed_mpi<caf::detail::type_list<troupe::actors::any_request<who>>,
-                                          caf::output_tuple<void>>,
-                           More...>,
+    troupe::actors::type_list<
+        troupe::actors::handler_signature<troupe::actors::any_request<who>, void>, More...>,
     Request> {
   static constexpr bool valid = true;
-  using type = caf::detail::type_list<troupe::actors::answer_to<Request>>;
+  using type = troupe::actors::type_list<troupe::actors::answer_to<Request>>;
   using tuple_type = std::tuple<troupe::actors::answer_to<Request>>;
   using delegated_type = caf::delegated<troupe::actors::answer_to<Request>>;
 };

@@ -179,8 +179,13 @@ caf::message attach_list(received_list_ptr list, messages::QueryMeta meta) {
   return messages::to_actor_message(std::move(response), std::move(list));
 }
 
-received_list_ptr attached_list(const caf::type_erased_tuple& response) {
-  return std::static_pointer_cast<const received_list>(messages::attachment_of(response));
+received_list_ptr attached_list(const caf::message& response) {
+  return std::static_pointer_cast<const received_list>(messages::attachment_of(*response.cvals()));
+}
+
+received_list_ptr attached_list(caf::local_actor& self) {
+  return std::static_pointer_cast<const received_list>(
+      messages::attachment_of(self.current_mailbox_element()->content()));
 }
 
 }  // namespace troupe::actors

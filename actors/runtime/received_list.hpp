@@ -45,6 +45,8 @@ messages::QueryMeta& meta_of_list(google::protobuf::Message& response);
 // list's digest in `encoded`.
 caf::message attach_list(received_list_ptr list, messages::QueryMeta meta);
 // Null: the response is an ordinary one.
-received_list_ptr attached_list(const caf::type_erased_tuple& response);
+received_list_ptr attached_list(const caf::message& response);
+// Of the response that `self` is handling.
+received_list_ptr attached_list(caf::local_actor& self);
 
 }  // namespace troupe::actors

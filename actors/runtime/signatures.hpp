@@ -7,10 +7,15 @@
 
 namespace troupe::actors {
 
+template <class... Ts>
+using type_list = caf::detail::type_list<Ts...>;
+template <class In, class... Outs>
+using handler_signature = caf::typed_mpi<type_list<In>, caf::output_tuple<Outs...>>;
+
 template <class Signature>
 struct signature_parts;
 template <class In, class... Outs>
-struct signature_parts<caf::typed_mpi<caf::detail::type_list<In>, caf::output_tuple<Outs...>>> {
+struct signature_parts<handler_signature<In, Outs...>> {
   using input = In;
   using outputs = caf::detail::type_list<Outs...>;  // of what nobody answers: void
   static constexpr bool one_way = std::is_same_v<outputs, caf::detail::type_list<void>>;

@@ -111,7 +111,7 @@ void serve_ui_file(gateway& self, exchange& what) {
 
 gateway::gateway(caf::actor_config& config, actors::io_thread& home, gateway_options options,
                  gateway_needs needs, std::uint8_t lane)
-    : io_actor(config, home),
+    : relay_actor(config, home),
       options_(std::move(options)),
       needs_(std::move(needs)),
       targets_{caf::actor_cast<caf::actor>(needs_.router),
@@ -305,22 +305,17 @@ void gateway::send_request(target whom, google::protobuf::Message& message, std:
     if (whom == target::router && is_filtered_read(*waits->what))
       set_ticket_of(message, ticket);
   }
-  const auto id = new_request_id(caf::message_priority::normal);
-  unanswered_.emplace(id.response_id(), sent_request{ticket, &how});
-  if (const auto& receiver = actor_for(whom))
-    receiver->enqueue(caf::make_mailbox_element(caf::strong_actor_ptr(ctrl()), id, {},
-                                                m::to_actor_message(how.take_request(message))),
-                      context());
-  else
-    eq_impl(id.response_id(), ctrl(), context(), caf::make_error(caf::sec::invalid_argument));
+  const auto id = next_request_id();
+  unanswered_.emplace(id, sent_request{ticket, &how});
+  relay(actor_for(whom), id, m::to_actor_message(how.take_request(message)));
 }
 
-caf::invoke_message_result gateway::handle_message(caf::mailbox_element& message) {
-  if (!message.mid.is_response())
-    return io_actor::handle_message(message);
-  const auto sent = unanswered_.extract(message.mid);
+bool gateway::intercept(actors::envelope message) {
+  if (!message.is_response())
+    return false;
+  const auto sent = unanswered_.extract(message.request_id());
   if (!sent)
-    return io_actor::handle_message(message);
+    return false;
   const auto ticket = sent.mapped().ticket;
   const auto take_response = [&] { on_response(ticket, message, *sent.mapped().how); };
   if (auto* waits = find(ticket)) {
@@ -330,13 +325,12 @@ caf::invoke_message_result gateway::handle_message(caf::mailbox_element& message
     admission_->end_abandoned(ticket);
     take_response();
   }
-  return caf::invoke_message_result::consumed;
+  return true;
 }
 
-void gateway::on_response(std::uint64_t ticket, caf::mailbox_element& message,
-                          const renderer& how) {
-  const auto* type = m::type_of(message.content());
-  auto content = message.move_content_to_message();
+void gateway::on_response(std::uint64_t ticket, actors::envelope message, const renderer& how) {
+  const auto* type = message.type();
+  auto content = message.take_content();
   if (type == nullptr || *type != *how.reply_type) {
     const auto why = content.match_elements<caf::error>()
                          ? content.get_as<caf::error>(0)

@@ -23,8 +23,8 @@
 #include "actors/cluster/interface.hpp"
 #include "actors/gossip_member/interface.hpp"
 #include "actors/rpc/cache/interface.hpp"
-#include "actors/runtime/io_actor.hpp"
 #include "actors/runtime/isolation.hpp"
+#include "actors/runtime/relay_actor.hpp"
 #include "actors/runtime/service_list.hpp"
 #include "actors/runtime/shared_answers.hpp"
 #include "gateway/http/endpoint.hpp"
@@ -60,7 +60,7 @@ struct gateway_needs {
   caf::actor cluster_monitor{};
 };
 
-class gateway : public actors::io_actor<actors::gateway_actor>, public http_gateway {
+class gateway : public actors::relay_actor<actors::gateway_actor>, public http_gateway {
  public:
   // `lane` tells the io_threads of a process apart, at most 255 of them.
   gateway(caf::actor_config& config, actors::io_thread& home, gateway_options options,
@@ -69,7 +69,7 @@ class gateway : public actors::io_actor<actors::gateway_actor>, public http_gate
   const char* name() const override { return "gateway"; }
   behavior_type make_behavior() override;
   // Responses to send_request(), which may be of any type.
-  caf::invoke_message_result handle_message(caf::mailbox_element& message) override;
+  bool intercept(actors::envelope message) override;
 
   // -- for connections of the same io_thread -----------------------------------
 
@@ -129,7 +129,7 @@ class gateway : public actors::io_actor<actors::gateway_actor>, public http_gate
   struct waiter {
     exchange* what = nullptr;  // none: the place is free
     std::uint32_t generation = 0;
-    bool is_sent = false;  // handle_message() will see its response
+    bool is_sent = false;  // intercept() will see its response
     std::uint64_t due_tick = 0;
     shared_response_ptr known;   // whose digest was told
     std::uint64_t streamed = 0;  // the shared response that a stream compares the next one with
@@ -155,7 +155,7 @@ class gateway : public actors::io_actor<actors::gateway_actor>, public http_gate
   }
   static std::string_view activity_of(const exchange& what);
   void fail(exchange& what, const messages::failure& why);
-  void on_response(std::uint64_t ticket, caf::mailbox_element& message, const renderer& how);
+  void on_response(std::uint64_t ticket, actors::envelope message, const renderer& how);
   void on_decoded(const decoding& work);
 
   void run_admitted(exchange& what);
@@ -180,7 +180,7 @@ class gateway : public actors::io_actor<actors::gateway_actor>, public http_gate
   std::vector<const exchange*> serving_;  // of nested isolate() calls; null: it has ended
   std::vector<waiter> waiters_;
   std::vector<std::uint32_t> free_;
-  std::unordered_map<caf::message_id, sent_request> unanswered_;
+  std::unordered_map<std::uint64_t, sent_request> unanswered_;
   // Under way, by question and digest.
   std::map<std::pair<std::uint64_t, std::string>, std::shared_ptr<decoding>> decodings_;
   std::set<std::string> resolving_;  // tokens of open requests and heavy callers

@@ -116,10 +116,10 @@ void gateway::on_encoded_answer(std::uint64_t ticket, const google::protobuf::Me
   }
   const auto [place, is_first] = decodings_.try_emplace({question->number, encoded.digest()});
   if (is_first)
-    place->second = std::make_shared<decoding>(decoding{
-        question, std::move(encoded), std::unique_ptr<google::protobuf::Message>(reply.New()),
-        common_part_of(request), how, actors::attached_list(*content.cvals()),
-        as_response(question->answer.written)});
+    place->second = std::make_shared<decoding>(
+        decoding{question, std::move(encoded),
+                 std::unique_ptr<google::protobuf::Message>(reply.New()), common_part_of(request),
+                 how, actors::attached_list(content), as_response(question->answer.written)});
   const auto work = place->second;
   work->askers.emplace_back(ticket, meta);
   if (!is_first)

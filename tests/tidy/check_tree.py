@@ -37,6 +37,9 @@ BANNED = [
       "deploy/agent/logging/queued_sink", "gateway/dns/stale_fallback", "actors/blocking_query/list_cache", "storage/lmdb/write_journal",
       "actors/catalog/query_metrics", "actors/topology/traffic_requests", "storage/data_dir/disk_reserve"),
      "threads belong to actors/runtime"),
+    (r"caf::(detail|scheduler|execution_unit|resumable|type_erased|(make_)?mailbox_element|(make_)?message_(id|view)|invoke_message|typed_mpi)"
+     r"|current_mailbox_element|new_request_id\(|[>.]enqueue\(|\.cvals\(|\.stages\(", ("actors/runtime/", "tests/"),
+     "CAF's internals stay in actors/runtime: see its README"),
     (r"caf/all\.hpp", (), "it makes every file slow to compile"),
 ]
 # What an actor begins with; metered_actor does it for its own.

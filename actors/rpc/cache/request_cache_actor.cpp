@@ -402,7 +402,7 @@ void request_cache_state::fetch(const fetch_order& order) {
             found.modify_index = reply.meta().index();
             found.cluster_id = reply.meta().cluster_id();
             found.generation = reply.meta().generation();
-            found.list = attached_list(current_mailbox_element()->content());
+            found.list = attached_list(*this);
             if (reply.meta().has_encoded() && !found.list) {
               core_.fetch_failed(id, {m::errc::failed, "internal error: the response has no rows"},
                                  now());

@@ -242,11 +242,7 @@ void router_state::resume(const suspended& held) {
     const auto left = std::chrono::ceil<std::chrono::milliseconds>(held->deadline - now());
     request.type->mutable_context(request.message())
         .set_patience_ms(std::max<std::int64_t>(left.count(), 1));
-    const auto envelope = caf::make_mailbox_element(held->response.source(), held->response.id(),
-                                                    held->response.stages(), caf::message());
-    current_mailbox_element(envelope.get());
-    run(request);
-    current_mailbox_element(nullptr);
+    resume_request(held->response, [&] { run(request); });
   });
 }
 

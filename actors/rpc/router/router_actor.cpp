@@ -15,7 +15,7 @@
 namespace troupe::actors::router {
 
 router_state::router_state(caf::actor_config& config, io_thread& home, router_needs needs)
-    : io_actor(config, home),
+    : relay_actor(config, home),
       needs_(std::move(needs)),
       servers_(needs_.others, needs_.leads, is_client(), needs_.random_seed),
       metrics_(*needs_.metrics),
@@ -44,15 +44,14 @@ router_state::router_state(caf::actor_config& config, io_thread& home, router_ne
 router_actor::behavior_type router_state::make_behavior() {
   if (needs_.searches_for_relays)
     search_for_relays(*this);
-  set_default_handler(
-      [this](caf::scheduled_actor* self, caf::message_view& view) -> caf::result<caf::message> {
-        const auto* type = find_request_type(m::type_of(view.content()));
-        if (type == nullptr)
-          return caf::print_and_drop(self, view);
-        routed_request request{type, view.move_content_to_message()};
-        run(request);
-        return caf::delegated<caf::message>();
-      });
+  on_unmatched([this](envelope message) {
+    const auto* type = find_request_type(message.type());
+    if (type == nullptr)
+      return false;
+    routed_request request{type, message.take_content()};
+    run(request);
+    return true;
+  });
   return {[](const any_request<answerer::router>&) {},
           [this](const m::CancelQuery& cancel) { on_cancel(cancel); }};
 }
@@ -150,20 +149,18 @@ void router_state::note_history(const std::string& datacenter, std::uint64_t id)
 
 void router_state::send_away(const router_actor& whom, const caf::message& content,
                              std::shared_ptr<forwarded_request> request) {
-  const auto id = new_request_id(caf::message_priority::normal);
-  unanswered_.emplace(id.response_id(), std::move(request));
-  caf::actor_cast<caf::strong_actor_ptr>(whom)->enqueue(
-      caf::make_mailbox_element(caf::strong_actor_ptr(ctrl()), id, {}, content), context());
+  const auto id = next_request_id();
+  unanswered_.emplace(id, std::move(request));
+  relay(whom, id, content);
 }
 
-caf::invoke_message_result router_state::handle_message(caf::mailbox_element& message) {
-  if (!message.mid.is_response())
-    return io_actor::handle_message(message);
-  const auto answered = unanswered_.extract(message.mid);
-  if (!answered)
-    return io_actor::handle_message(message);
-  answered.mapped()->on_answer(message.move_content_to_message());
-  return caf::invoke_message_result::consumed;
+bool router_state::intercept(envelope message) {
+  if (!message.is_response())
+    return false;
+  const auto answered = unanswered_.extract(message.request_id());
+  if (answered)
+    answered.mapped()->on_answer(message.take_content());
+  return !answered.empty();
 }
 
 // The reader that does not know a ticket does nothing.

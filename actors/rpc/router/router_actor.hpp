@@ -21,9 +21,9 @@
 #include "actors/rpc/router/settling.hpp"
 #include "actors/rpc/router/token_resolution.hpp"
 #include "actors/runtime/hold_timeout.hpp"
-#include "actors/runtime/io_actor.hpp"
 #include "actors/runtime/leadership.hpp"
 #include "actors/runtime/rate_limit.hpp"
+#include "actors/runtime/relay_actor.hpp"
 #include "actors/runtime/seen_state.hpp"
 #include "messages/cluster/replication.pb.h"
 #include "messages/limits.hpp"
@@ -77,14 +77,14 @@ struct router_needs {
   bool searches_for_relays = false;  // one router of a server does
 };
 
-class router_state : public io_actor<router_actor> {
+class router_state : public relay_actor<router_actor> {
  public:
   router_state(caf::actor_config& config, io_thread& home, router_needs needs);
 
   const char* name() const override { return "router"; }
   behavior_type make_behavior() override;
   // Answers to forwarded requests, which may be of any type.
-  caf::invoke_message_result handle_message(caf::mailbox_element& message) override;
+  bool intercept(envelope message) override;
   void on_exit() override;
 
   // -- for a forwarded_request --------------------------------------------------
@@ -185,7 +185,7 @@ class router_state : public io_actor<router_actor> {
   settling settling_;
   // Blocking queries that went to other servers, by the ticket of who asked.
   std::unordered_map<std::uint64_t, std::shared_ptr<forwarded_request>> elsewhere_;
-  std::unordered_map<caf::message_id, std::shared_ptr<forwarded_request>> unanswered_;
+  std::unordered_map<std::uint64_t, std::shared_ptr<forwarded_request>> unanswered_;
   std::unordered_map<std::string, std::uint64_t> histories_;  // by datacenter
   std::map<std::string, server_search> searches_;             // likewise
   bool is_probing_ = false;

@@ -88,13 +88,11 @@ m::LinkAnswer refusal_of(std::uint64_t ticket, const failure& why) {
 
 caf::behavior link_porter::make_behavior() {
   set_default_handler(caf::drop);
-  return {[](const caf::unit_t&) {}};  // its messages are answers: see handle_message()
+  return {[](const caf::unit_t&) {}};  // its messages are answers: see intercept()
 }
 
-caf::invoke_message_result link_porter::handle_message(caf::mailbox_element& message) {
-  if (message.mid.is_response() && on_answer(message))
-    return caf::invoke_message_result::consumed;
-  return io_actor::handle_message(message);
+bool link_porter::intercept(envelope message) {
+  return message.is_response() && on_answer(message);
 }
 
 // -- connections ----------------------------------------------------------------------
@@ -362,29 +360,27 @@ void link_porter::unpack(inbound_number number, const m::LinkRequest& request,
     confirm(number, request);
     if (content.match_elements<m::CancelQuery>())
       cancel_unadmitted(from, content.get_as<m::CancelQuery>(0).ticket());
-    return to->enqueue(ctrl(), caf::make_message_id(), std::move(content), context());
+    return relay(to, no_response, std::move(content));
   }
-  const auto id = new_request_id(caf::message_priority::normal);
+  const auto id = next_request_id();
   if (!request.for_raft_peer())
     make_cancelable(*kind, content);
-  under_way_.emplace(id.request_id().integer_value(),
-                     asked{number, request.ticket(), kind, kind->query_ticket(content.get(0))});
-  from.under_way.insert(id.request_id().integer_value());
+  under_way_.emplace(id, asked{number, request.ticket(), kind, kind->query_ticket(content.get(0))});
+  from.under_way.insert(id);
   if (request.for_raft_peer())
-    return to->enqueue(ctrl(), id, std::move(content), context());
+    return relay(to, id, std::move(content));
   auto arriving = classify(*kind, content, needs_.datacenter);
   arriving.origin = from.origin;
   arriving.bytes = request.content().size();
-  const auto key = id.request_id().integer_value();
-  auto& entered = under_way_.at(key);
+  auto& entered = under_way_.at(id);
   entered.content = std::move(content);
   entered.is_read = arriving.kind == admission::request_class::read ||
                     arriving.kind == admission::request_class::watch;
   entered.is_relayed =
       from.may_reach_raft && entered.is_read && is_callers_read(*kind, entered.content);
   if (entered.query != 0)
-    from.unadmitted[entered.query] = key;
-  admission_->enter(key, arriving, [this, key](auto cause) { on_admission(key, !cause); });
+    from.unadmitted[entered.query] = id;
+  admission_->enter(id, arriving, [this, id](auto cause) { on_admission(id, !cause); });
 }
 
 void link_porter::on_admission(std::uint64_t id, bool may_run) {
@@ -392,8 +388,7 @@ void link_porter::on_admission(std::uint64_t id, bool may_run) {
   if (request.query != 0)
     connections_.at(request.by).unadmitted.erase(request.query);
   if (may_run)
-    return caf::actor_cast<caf::strong_actor_ptr>(needs_.router)
-        ->enqueue(ctrl(), caf::make_message_id(id), std::move(request.content), context());
+    return relay(needs_.router, id, std::move(request.content));
   refuse_unadmitted(id, admission::shed_failure(classify(*request.kind, request.content).kind));
 }
 
@@ -412,11 +407,11 @@ void link_porter::refuse_unadmitted(std::uint64_t id, const failure& why) {
 
 // -- answers --------------------------------------------------------------------------
 
-bool link_porter::on_answer(caf::mailbox_element& message) {
-  const auto found = under_way_.find(message.mid.request_id().integer_value());
+bool link_porter::on_answer(envelope message) {
+  const auto found = under_way_.find(message.request_id());
   if (found == under_way_.end()) {
     if (admission_)
-      admission_->end_abandoned(message.mid.request_id().integer_value());
+      admission_->end_abandoned(message.request_id());
     return false;
   }
   const auto id = found->first;
@@ -424,7 +419,7 @@ bool link_porter::on_answer(caf::mailbox_element& message) {
   under_way_.erase(found);
   connections_.at(request.by).under_way.erase(id);
   connections_.at(request.by).has_relayed_read |= request.is_relayed;
-  const auto content = message.move_content_to_message();
+  const auto content = message.take_content();
   if (content.match_elements<caf::error>()) {
     admission_->leave(id, 0, true);
     const auto& why = content.get_as<caf::error>(0);

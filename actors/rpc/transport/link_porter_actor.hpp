@@ -57,15 +57,15 @@ struct link_porter_needs {
   std::function<void(inbound_number)> on_end;
 };
 
-class link_porter : public io_actor<untyped_actor> {
+class link_porter : public relay_actor<untyped_actor> {
  public:
   link_porter(caf::actor_config& config, io_thread& home, link_porter_needs needs)
-      : io_actor(config, home),
+      : relay_actor(config, home),
         needs_(std::move(needs)),
         admission_(std::make_shared<admission::admission_queue>(home)) {}
 
   caf::behavior make_behavior() override;
-  caf::invoke_message_result handle_message(caf::mailbox_element& message) override;
+  bool intercept(envelope message) override;
   const char* name() const override { return "link_porter"; }
   void on_exit() override;
 
@@ -126,7 +126,7 @@ class link_porter : public io_actor<untyped_actor> {
   void on_admission(std::uint64_t id, bool may_run);
   void cancel_unadmitted(connection& from, std::uint64_t query);
   void refuse_unadmitted(std::uint64_t id, const messages::failure& why);
-  bool on_answer(caf::mailbox_element& message);
+  bool on_answer(envelope message);
   void refuse(inbound_number to, std::uint64_t ticket, const messages::failure& why);
   void pack(inbound_number to, m::LinkAnswer answer, bool is_read = false);
   void limit_backlog(inbound_number number, connection& of);

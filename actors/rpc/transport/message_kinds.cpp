@@ -81,14 +81,14 @@ template <class Outputs>
 struct answer_codec;
 // Of what nobody answers: that it was handled.
 template <>
-struct answer_codec<caf::detail::type_list<void>> {
+struct answer_codec<type_list<void>> {
   static std::optional<std::string> write(const caf::message& answer) {
     return answer.empty() ? std::optional<std::string>("") : std::nullopt;
   }
   static caf::message read(const std::string&) { return {}; }
 };
 template <class Out>
-struct answer_codec<caf::detail::type_list<Out>> {
+struct answer_codec<type_list<Out>> {
   static std::optional<std::string> write(const caf::message& answer) {
     if (!answer.match_elements<Out>())
       return std::nullopt;

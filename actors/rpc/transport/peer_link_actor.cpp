@@ -44,7 +44,7 @@ constexpr std::uint64_t one_way_tickets = std::uint64_t{1} << 63;
 }  // namespace
 
 peer_link::peer_link(caf::actor_config& config, io_thread& home, peer_link_needs needs)
-    : io_actor(config, home),
+    : relay_actor(config, home),
       needs_(std::move(needs)),
       random_(needs_.random_seed),
       core_(needs_.options.core, random_),
@@ -53,7 +53,7 @@ peer_link::peer_link(caf::actor_config& config, io_thread& home, peer_link_needs
 
 caf::behavior peer_link::make_behavior() {
   set_default_handler(caf::drop);
-  // All else is passed on: see handle_message().
+  // All else is passed on: see intercept().
   return {[this](const m::LinkStatusQuery&) { return status(); }};
 }
 
@@ -63,31 +63,24 @@ void peer_link::on_exit() {
 
 // -- messages -------------------------------------------------------------------------
 
-caf::invoke_message_result peer_link::handle_message(caf::mailbox_element& message) {
-  return take(message) ? caf::invoke_message_result::consumed : io_actor::handle_message(message);
-}
-
-bool peer_link::take(caf::mailbox_element& message) {
-  auto& content = message.content();
-  if (content.size() != 1 || message.mid.is_response() || closed_)
+bool peer_link::intercept(envelope message) {
+  const auto* type = message.type();
+  if (type == nullptr || message.is_response() || closed_)
     return false;
-  if (content.match_elements<for_raft_peer>()) {
-    auto inner = content.get_as<for_raft_peer>(0).content;
+  if (*type == typeid(for_raft_peer)) {
+    auto inner = static_cast<const for_raft_peer*>(message.value())->content;
     const auto& kind = *find_kind(*inner.type(0).second);
     take(message, kind, role::raft_peer, std::move(inner));
     return true;
   }
-  const auto* type = content.type(0).second;
-  const auto* kind = type == nullptr ? nullptr : find_kind(*type);
+  const auto* kind = find_kind(*type);
   if (kind == nullptr)
     return false;
-  take(message, *kind, kind->for_router ? role::router : role::raft_peer,
-       message.move_content_to_message());
+  take(message, *kind, kind->for_router ? role::router : role::raft_peer, message.take_content());
   return true;
 }
 
-void peer_link::take(caf::mailbox_element& message, const message_kind& kind, role to,
-                     caf::message content) {
+void peer_link::take(envelope message, const message_kind& kind, role to, caf::message content) {
   if (core_.state() != link_state::up)
     scale_timing();
   request_shape shape;
@@ -108,8 +101,7 @@ void peer_link::take(caf::mailbox_element& message, const message_kind& kind, ro
   shape.flow = std::hash<std::string_view>{}(caller.token) + static_cast<std::size_t>(caller.kind);
   const auto query = kind.query_ticket(content.get(0));
   const bool outlasts_stall = must_await_response(kind, content);
-  take_request({to, &kind, std::move(content), query,
-                caf::response_promise(caf::strong_actor_ptr(ctrl()), message), outlasts_stall},
+  take_request({to, &kind, std::move(content), query, message.promise(*this), outlasts_stall},
                shape);
 }
 

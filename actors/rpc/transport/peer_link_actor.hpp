@@ -24,9 +24,9 @@
 #include "actors/rpc/transport/request_window.hpp"
 #include "actors/rpc/transport/server_connection.hpp"
 #include "actors/rpc/transport/stalled_connection.hpp"
-#include "actors/runtime/io_actor.hpp"
 #include "actors/runtime/node_certificate.hpp"
 #include "actors/runtime/node_directory.hpp"
+#include "actors/runtime/relay_actor.hpp"
 #include "actors/runtime/seen_state.hpp"
 #include "messages/cluster/history.hpp"
 #include "messages/cluster/link.pb.h"
@@ -109,12 +109,12 @@ struct peer_link_needs {
   dial_plan plan() const;
 };
 
-class peer_link : public io_actor<untyped_actor>, public server_connection {
+class peer_link : public relay_actor<untyped_actor>, public server_connection {
  public:
   peer_link(caf::actor_config& config, io_thread& home, peer_link_needs needs);
 
   caf::behavior make_behavior() override;
-  caf::invoke_message_result handle_message(caf::mailbox_element& message) override;
+  bool intercept(envelope message) override;
   const char* name() const override { return "peer_link"; }
   void on_exit() override;
 
@@ -151,8 +151,7 @@ class peer_link : public io_actor<untyped_actor>, public server_connection {
     std::uint64_t one_way_dropped = 0;
   };
 
-  bool take(caf::mailbox_element& message);
-  void take(caf::mailbox_element& message, const message_kind& kind, role to, caf::message content);
+  void take(envelope message, const message_kind& kind, role to, caf::message content);
   void take_request(held_request held, const request_shape& shape);
   void take_one_way(held_message held, std::size_t bytes);
 

@@ -1,47 +1,29 @@
 #include "actors/rpc/transport/raft_front.hpp"
 
-#include <utility>
-
-#include <caf/actor_cast.hpp>
-#include <caf/event_based_actor.hpp>
-
 #include "actors/rpc/transport/message_kinds.hpp"
-#include "actors/runtime/exceptions.hpp"
+#include "actors/runtime/relay_actor.hpp"
 #include "messages/cluster/link.pb.h"
 
 namespace troupe::actors::link {
 
 namespace {
 
-class raft_front : public caf::event_based_actor {
+class raft_front : public wrapping_actor {
  public:
-  raft_front(caf::actor_config& config, const caf::actor& link)
-      : caf::event_based_actor(config), link_(caf::actor_cast<caf::strong_actor_ptr>(link)) {
-    exceptions_are_fatal(*this);
-  }
+  using wrapping_actor::wrapping_actor;
 
-  using caf::event_based_actor::enqueue;
-  // On the sender's thread: one hop less.
-  void enqueue(caf::mailbox_element_ptr message, caf::execution_unit* host) override {
-    const auto& content = message->content();
-    const auto* type = content.size() == 1 ? content.type(0).second : nullptr;
-    if (type == nullptr || find_kind(*type) == nullptr)
-      return caf::event_based_actor::enqueue(std::move(message), host);
-    auto wrapped = caf::make_mailbox_element(std::move(message->sender), message->mid,
-                                             std::move(message->stages),
-                                             for_raft_peer{message->move_content_to_message()});
-    link_->get()->enqueue(std::move(wrapped), host);
-  }
   caf::behavior make_behavior() override {
     set_default_handler(caf::drop);
-    return {[this](const m::LinkStatusQuery& query) {
-      return delegate(caf::actor_cast<caf::actor>(link_), query);
-    }};
+    return {[this](const m::LinkStatusQuery& query) { return delegate(target(), query); }};
   }
   const char* name() const override { return "raft_front"; }
 
  private:
-  const caf::strong_actor_ptr link_;
+  caf::message wrap(envelope message) const override {
+    if (message.type() == nullptr || find_kind(*message.type()) == nullptr)
+      return {};
+    return caf::make_message(for_raft_peer{message.take_content()});
+  }
 };
 
 }  // namespace
