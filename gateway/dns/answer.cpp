@@ -539,6 +539,12 @@ void build_answer(const question& question, const asked_name& asked, const findi
   builder(question, asked, found, needs, out).build();
   if (!out.stale_age)
     return;
+  // See last_results::find().
+  if (found.is_empty()) {
+    for (auto& each : out.authorities)
+      each.ttl_s = std::min<std::uint32_t>(each.ttl_s, messages::limits::dns_stale_ttl.count());
+    return;
+  }
   // Old findings cannot prove that a name does not exist.
   if (out.code != reply_code::ok) {
     out.clear();

@@ -72,6 +72,19 @@ std::string_view without_client(std::string_view key) {
   return key;
 }
 
+// What all the names that a search list makes of one name have in common.
+std::string first_label(wanted what, const asked_name& asked) {
+  if (what == wanted::nameservers || what == wanted::datacenters)
+    return "";  // their key has no name
+  const std::string_view start = asked.tag.empty() ? asked.name : asked.tag;
+  return m::folded(start.substr(0, start.find('.')));
+}
+
+bool may_lack_rows(const m::QueryMeta& meta) {
+  return meta.failover_failed() || meta.peer_synced_until() != 0 ||
+         !meta.gaps().unreachable().empty() || !meta.gaps().denied().empty();
+}
+
 bool is_out_of_touch() {
   return actors::process_seen_state().age().count() > 0;
 }
@@ -390,7 +403,7 @@ void dns_lane::ask_by_cache(Query query, const shared_lookup& sent, const Digest
 // False: the response at hand is no large list.
 bool dns_lane::on_list(const shared_lookup& sent, const findings& known, bool only_passing,
                        m::QueryMeta& meta) {
-  const auto attached = actors::attached_list(current_mailbox_element()->content());
+  const auto attached = actors::attached_list(*this);
   if (!attached && meta.encoded().list_field() == 0)
     return false;
   instance_rules rules{only_passing, sent->asked.port, {}, settings_.locality};
@@ -421,11 +434,9 @@ void dns_lane::on_rows(const lookup& sent, shared_findings rows, const m::QueryM
       !needs_.fallback->record(without_client(sent.key), sent.epoch, result_of(sent, rows, meta));
   // Responses of current servers may overtake each other, which is no outage.
   const bool goes_back = is_superseded && actors::age_of(meta) > limits::dns_stale_after;
-  const bool may_lack_rows =
-      meta.failover_failed() || meta.peer_synced_until() != 0 || !meta.gaps().unreachable().empty();
   if (!meta.gaps().denied().empty() && rows->is_empty()) {
     rows = nullptr;
-  } else if (goes_back || (may_lack_rows && rows->is_empty())) {
+  } else if (goes_back || (may_lack_rows(meta) && rows->is_empty())) {
     rows = last_result(sent.key);
   } else if (const std::chrono::seconds age(meta.cache_age_s());
              age > 0s && settings_.allow_stale) {
@@ -448,13 +459,19 @@ void dns_lane::on_failure(const lookup& sent, const m::failure& why) {
   }
   if (serves_stale())
     needs_.fallback->record_failure(without_client(sent.key), why, now());
-  if (auto rows = actors::means_outage(why) ? last_result(sent.key) : nullptr)
-    return finish(sent.key, std::move(rows));
   // As in Consul: a resolver's search list puts any label in a datacenter's place.
-  if (why.code == m::errc::not_found ||
-      (why.code == m::errc::no_path && !is_configured_datacenter(settings_, sent.asked.datacenter)))
-    return finish(sent.key, nothing_);
-  finish(sent.key, why);
+  const bool is_absent =
+      why.code == m::errc::not_found ||
+      (why.code == m::errc::no_path && !is_configured_datacenter(settings_, sent.asked.datacenter));
+  auto rows = actors::means_outage(why) ? last_result(sent.key) : nullptr;
+  if (rows && !(is_absent && rows->is_empty()))
+    return finish(sent.key, std::move(rows));
+  if (!is_absent)
+    return finish(sent.key, why);
+  if (serves_stale())
+    needs_.fallback->record_absence(without_client(sent.key), sent.epoch,
+                                    {first_label(sent.what, sent.asked), "", sent.began});
+  finish(sent.key, nothing_);
 }
 
 void dns_lane::finish(const std::string& key, const m::result<shared_findings>& rows) {
@@ -475,7 +492,9 @@ lookup_result dns_lane::result_of(const lookup& sent, shared_findings rows,
   lookup_result result{.rows = std::move(rows),
                        .as_of = sent.began - actors::age_of(meta),
                        .position = actors::position_of(meta),
-                       .failover_failed = meta.failover_failed()};
+                       .failover_failed = meta.failover_failed(),
+                       .label = first_label(sent.what, sent.asked),
+                       .may_lack_rows = may_lack_rows(meta)};
   const bool is_query = sent.what == wanted::query;
   if (meta.has_gaps() || (!is_query && sent.what != wanted::instances && sent.what != wanted::node))
     return result;

@@ -92,9 +92,34 @@ std::size_t memory_of(const findings& rows) {
          rows.service.capacity() + memory_of(rows.pointers) + memory_of(rows.datacenters);
 }
 
+template <class Index, class Entry>
+void unlink_entry(Index& index, const std::string& name, const Entry& kept) {
+  const auto others = index.find(name);
+  if (others == index.end())
+    return;
+  std::erase(others->second, &kept);
+  if (others->second.empty())
+    index.erase(others);
+}
+
+// Unset: it is too old to be served.
+std::optional<std::chrono::milliseconds> servable_age(std::chrono::steady_clock::duration since,
+                                                      std::chrono::milliseconds max_stale) {
+  const auto age = std::chrono::ceil<std::chrono::milliseconds>(since);
+  if (age > limits::dns_stale_age_max || (max_stale.count() > 0 && age > max_stale))
+    return std::nullopt;
+  return age;
+}
+
 }  // namespace
 
 bool last_results::record(std::string_view key, lookup_result result) {
+  if (!result.rows->is_empty()) {
+    for (auto& generation : misses_)
+      generation.erase(std::hash<std::string_view>()(key));
+  } else if (!result.may_lack_rows) {
+    record_absence(key, {result.label, result.is_whole ? result.subject : "", result.as_of});
+  }
   auto* kept = use(key);
   if (kept != nullptr) {
     kept->is_failing = false;
@@ -112,6 +137,9 @@ bool last_results::record(std::string_view key, lookup_result result) {
     kept = &entries_.emplace_front();
     kept->key = key;
     by_key_.emplace(kept->key, entries_.begin());
+    kept->label = result.label;
+    if (!kept->label.empty())
+      by_label_[kept->label].push_back(kept);
   }
   replace(*kept, std::move(result));
   if (entries_.size() > entries_max_) {
@@ -155,7 +183,7 @@ void last_results::replace(entry& kept, lookup_result result) {
     kept.untagged.clear();
   }
   if (!is_same_subject) {
-    unlink_subject(kept);
+    unlink_entry(by_subject_, known.subject, kept);
     if (!result.subject.empty())
       by_subject_[result.subject].push_back(&kept);
   }
@@ -163,8 +191,8 @@ void last_results::replace(entry& kept, lookup_result result) {
     bytes_ -= kept.bytes;
     kept.instance_bytes += memory_of(added) - memory_of(removed);
     // Doubled for the indexes.
-    kept.bytes = 2 * (sizeof(entry) + result.subject.size()) + kept.key.size() +
-                 memory_of(*result.rows) + kept.instance_bytes;
+    kept.bytes = 2 * (sizeof(entry) + result.subject.size() + result.label.size()) +
+                 kept.key.size() + memory_of(*result.rows) + kept.instance_bytes;
     bytes_ += kept.bytes;
   }
   kept.result = std::move(result);
@@ -217,16 +245,45 @@ void last_results::record_failure(std::string_view key, const messages::failure&
 std::optional<findings> last_results::find(std::string_view key,
                                            std::chrono::milliseconds max_stale, time_point now) {
   const auto* kept = use(key);
-  if (kept == nullptr)
+  if (kept == nullptr || kept->result.rows->is_empty())
+    return find_miss(key, max_stale, now);
+  const auto age = servable_age(now - kept->result.as_of, max_stale);
+  if (!age)
     return std::nullopt;
-  const auto age = std::chrono::ceil<std::chrono::milliseconds>(now - kept->result.as_of);
-  if (age > limits::dns_stale_age_max || (max_stale.count() > 0 && age > max_stale))
-    return std::nullopt;
-  auto rows = as_stale(*kept->result.rows, age);
+  auto rows = as_stale(*kept->result.rows, *age);
   std::erase_if(rows.instances, [kept](const instance_ptr& each) {
     return std::ranges::binary_search(kept->removed, each->id) || kept->untagged.contains(each->id);
   });
   return rows.is_empty() ? std::nullopt : std::optional(std::move(rows));
+}
+
+void last_results::record_absence(std::string_view key, miss absent) {
+  constexpr std::size_t generation_size = 2048;
+  if (misses_[0].size() == generation_size)
+    misses_[1] = std::exchange(misses_[0], {});
+  misses_[0][std::hash<std::string_view>()(key)] = std::move(absent);
+}
+
+std::optional<findings> last_results::find_miss(std::string_view key,
+                                                std::chrono::milliseconds max_stale,
+                                                time_point now) const {
+  const auto hash = std::hash<std::string_view>()(key);
+  const auto& generation = misses_[misses_[0].contains(hash) ? 0 : 1];
+  const auto found = generation.find(hash);
+  if (found == generation.end())
+    return std::nullopt;
+  const auto& absent = found->second;
+  const auto has_instances = [&](const auto& index, const std::string& name, time_point since) {
+    const auto others = index.find(name);
+    return others != index.end() && std::ranges::any_of(others->second, [&](const entry* other) {
+             return other->result.as_of >= since && other->removed.size() < other->ids.size();
+           });
+  };
+  const auto age = servable_age(now - absent.as_of, max_stale);
+  const bool has_appeared = has_instances(by_subject_, absent.subject, absent.as_of);
+  if (!age || has_appeared || !has_instances(by_label_, absent.label, time_point::min()))
+    return std::nullopt;
+  return as_stale({}, *age);
 }
 
 bool last_results::is_failing(std::string_view key) const {
@@ -246,17 +303,9 @@ last_results::entry* last_results::use(std::string_view key) {
   return &entries_.front();
 }
 
-void last_results::unlink_subject(const entry& kept) {
-  const auto others = by_subject_.find(kept.result.subject);
-  if (others == by_subject_.end())
-    return;
-  std::erase(others->second, &kept);
-  if (others->second.empty())
-    by_subject_.erase(others);
-}
-
 void last_results::erase(const entry& kept) {
-  unlink_subject(kept);
+  unlink_entry(by_subject_, kept.result.subject, kept);
+  unlink_entry(by_label_, kept.label, kept);
   bytes_ -= kept.bytes;
   entries_.erase(by_key_.extract(kept.key).mapped());
 }

@@ -2,6 +2,7 @@
 // 8767). Pure: the time is passed in. stale_fallback shares one among the I/O threads.
 #pragma once
 
+#include <array>
 #include <chrono>
 #include <cstdint>
 #include <list>
@@ -31,11 +32,19 @@ struct lookup_result {
   bool is_failover = false;  // not from the place that was asked, which has none
   bool failover_failed = false;
   std::optional<std::uint64_t> tag = {};  // the tag_hash() that selected the rows
+  std::string label{};                    // the name's first, in lower case; empty: none
+  bool may_lack_rows = false;             // so no rows do not mean that the name is absent
 };
 
 class last_results {
  public:
   using time_point = std::chrono::steady_clock::time_point;
+
+  struct miss {
+    std::string label;
+    std::string subject;  // if all of it was absent
+    time_point as_of;
+  };
 
   explicit last_results(std::size_t entries_max = messages::limits::dns_stale_entries_max,
                         std::size_t bytes_max = SIZE_MAX)
@@ -43,10 +52,15 @@ class last_results {
 
   // False: it is from a lagging server, and a later state is known.
   bool record(std::string_view key, lookup_result result);
+  // A failure that means NXDOMAIN, such as an unknown datacenter.
+  void record_absence(std::string_view key, miss absent);
   // A failure other than an outage, such as a denial, removes the result.
   void record_failure(std::string_view key, const messages::failure& why, time_point now);
   // A copy with its stale_age, without the instances that later lookups found removed. Unset if
   // none is left: a name may have been registered since. `max_stale` 0 means any age.
+  //
+  // It is empty only for a name that was absent, while another with its first label has a result.
+  // A resolver's search list makes such names, and musl ends the search at a SERVFAIL.
   std::optional<findings> find(std::string_view key, std::chrono::milliseconds max_stale,
                                time_point now);
   // Whether its last lookup failed.
@@ -62,6 +76,7 @@ class last_results {
   using id_set = std::vector<std::uint64_t>;  // sorted
   struct entry {
     std::string key;
+    std::string label;
     lookup_result result;
     id_set ids;
     id_set removed;                    // a subset of them
@@ -73,10 +88,11 @@ class last_results {
   };
 
   entry* use(std::string_view key);
+  std::optional<findings> find_miss(std::string_view key, std::chrono::milliseconds max_stale,
+                                    time_point now) const;
   void replace(entry& kept, lookup_result result);
   void correct_others(const std::string& subject, const lookup_result& by, const id_set& before,
                       const id_set& present, std::span<const instance_ptr> changed = {});
-  void unlink_subject(const entry& kept);
   void erase(const entry& kept);
 
   std::size_t entries_max_;
@@ -85,6 +101,9 @@ class last_results {
   std::list<entry> entries_;  // the most recently used first
   std::unordered_map<std::string_view, std::list<entry>::iterator> by_key_;
   std::unordered_map<std::string, std::vector<entry*>> by_subject_;
+  std::unordered_map<std::string, std::vector<entry*>> by_label_;
+  // By the key's hash. When the first is full, it replaces the second.
+  std::array<std::unordered_map<std::size_t, miss>, 2> misses_;
 };
 
 }  // namespace troupe::gateway::dns

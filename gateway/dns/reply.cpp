@@ -82,7 +82,8 @@ void write_opt(packet_writer& out, const question& asked, const reply& what) {
   if (what.stale_age) {
     out.u16(option_extended_error);
     out.u16(sizeof(extended_error_stale));
-    out.u16(extended_error_stale);
+    out.u16(what.code == reply_code::no_such_name ? extended_error_stale_nxdomain
+                                                  : extended_error_stale);
   }
   out.end_length(length);
 }

@@ -28,6 +28,13 @@ bool stale_fallback::record(std::string_view key, std::uint64_t epoch, lookup_re
   return true;
 }
 
+void stale_fallback::record_absence(std::string_view key, std::uint64_t epoch,
+                                    last_results::miss absent) {
+  const std::lock_guard lock(mutex_);
+  if (epoch == epoch_)
+    results_.record_absence(key, std::move(absent));
+}
+
 void stale_fallback::record_failure(std::string_view key, const messages::failure& why,
                                     time_point now) {
   const std::lock_guard lock(mutex_);

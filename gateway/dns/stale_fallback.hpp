@@ -33,8 +33,9 @@ class stale_fallback {
   // Before a request with this token. `is_out_of_touch`: the agent knows no current server.
   admission begin(std::string_view key, const std::string& token, const dns_settings& settings,
                   bool is_out_of_touch);
-  // These three are as in last_results. Null: there is none, or the token may not see it.
+  // These four are as in last_results. Null: there is none, or the token may not see it.
   bool record(std::string_view key, std::uint64_t epoch, lookup_result result);
+  void record_absence(std::string_view key, std::uint64_t epoch, last_results::miss absent);
   void record_failure(std::string_view key, const messages::failure& why, time_point now);
   std::shared_ptr<const findings> find(std::string_view key, const dns_settings& settings,
                                        time_point now);

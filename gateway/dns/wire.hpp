@@ -50,6 +50,7 @@ inline constexpr std::uint16_t opcode_mask = 0x7800;
 inline constexpr std::uint16_t option_client_subnet = 8;
 inline constexpr std::uint16_t option_extended_error = 15;  // RFC 8914
 inline constexpr std::uint16_t extended_error_stale = 3;
+inline constexpr std::uint16_t extended_error_stale_nxdomain = 19;
 
 // A name in wire form, in two parts so that names under either domain share their first one: labels
 // without an end, then labels up to the root's empty one. Both views must outlive it.

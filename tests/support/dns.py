@@ -24,7 +24,7 @@ class Response:
     answers: list
     additionals: list
     ttls: set  # of the answers
-    stale: bool  # Extended DNS Error 3
+    stale: bool  # Extended DNS Error 3, or 19 with NXDOMAIN
 
 
 def query(name, kind=A, number=1, udp_bytes=0):
@@ -58,7 +58,7 @@ def parse(packet):
             if records is sections[0]:
                 ttls.add(ttl)
             if kind == OPT:
-                stale = packet[data:at].endswith(struct.pack(">3H", 15, 2, 3))
+                stale = packet[data:at].endswith(struct.pack(">3H", 15, 2, 19 if flags & 15 == NXDOMAIN else 3))
             elif kind in (A, AAAA):
                 records.append(Record(name, kind, socket.inet_ntop(socket.AF_INET if kind == A else socket.AF_INET6, packet[data:at])))
             elif kind in (CNAME, PTR, SRV):

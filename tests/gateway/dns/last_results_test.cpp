@@ -55,6 +55,45 @@ TEST_F(dns_last_results, are_served_within_max_stale_and_three_days) {
   EXPECT_EQ(served("a"), ids{});
 }
 
+TEST_F(dns_last_results, keep_a_name_absent_only_for_a_search_that_would_succeed) {
+  const auto record = [&](const std::string& key, const std::string& subject, const ids& found) {
+    auto result = next(found, true);
+    result.subject = subject;
+    result.label = "web";
+    results.record(key, result);
+  };
+  const auto is_absent = [&](const std::string& key, std::chrono::milliseconds max_stale = 0s) {
+    const auto rows = results.find(key, max_stale, now);
+    return rows && rows->is_empty() && rows->stale_age;
+  };
+  record("web.node", "node", {});
+  EXPECT_FALSE(is_absent("web.node"));
+  record("web.service", "service", {1});
+  EXPECT_TRUE(is_absent("web.node"));
+  EXPECT_FALSE(is_absent("web.node", 999ms));
+  EXPECT_FALSE(is_absent("web.query"));
+
+  auto partial = next({});
+  partial.label = "web";
+  partial.may_lack_rows = true;
+  results.record("web.query", partial);
+  EXPECT_FALSE(is_absent("web.query"));
+
+  record("web.node.dc1", "node", {2});
+  EXPECT_FALSE(is_absent("web.node"));
+  record("web.node", "node", {});
+  EXPECT_TRUE(is_absent("web.node"));
+  results.record_failure("web.service", {errc::not_found, ""}, now);
+  EXPECT_FALSE(is_absent("web.node"));
+
+  record("web.service", "service", {1});
+  for (int random = 0; random < 5000; ++random)
+    record(std::to_string(random), "other", {});
+  EXPECT_EQ(served("web.service"), ids{1});
+  EXPECT_TRUE(is_absent("4999"));
+  EXPECT_FALSE(is_absent("0"));
+}
+
 TEST_F(dns_last_results, do_not_go_back_for_a_lagging_server_but_follow_a_falling_index) {
   auto old = next({1});
   results.record("a", old);
