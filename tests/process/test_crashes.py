@@ -13,6 +13,7 @@ import pytest
 
 from support.access import DENY, ROOT, ask, run, token_for
 from support.agent import BINARY, wait_for
+from support.old_kernel import UNDER_OLD_KERNEL
 from support.sidecar_hosts import hosts_of
 
 BUILD = pathlib.Path(os.environ.get("BUILD_DIR") or pathlib.Path(__file__).resolve().parents[2] / "build")
@@ -60,6 +61,11 @@ def test_a_report_names_the_function(tmp_path, thread, fault, signal, detail):
     assert re.search(detail, report), report
     assert report.endswith(END) and ended.stderr.endswith(report) and ended.stderr.count("terminated by") == 1
     assert "a secret" not in ended.stderr and "41414141" not in report
+
+
+def test_an_old_kernel_saves_a_report_when_no_descriptor_is_free(tmp_path):
+    crash(tmp_path, "no_descriptors", under=UNDER_OLD_KERNEL)
+    assert "faults::no_descriptors" in saved(tmp_path)
 
 
 def test_a_system_error_shows_its_code_and_not_its_text(tmp_path):

@@ -12,6 +12,7 @@
 #include <typeinfo>
 
 #include <cxxabi.h>
+#include <sched.h>
 #include <sys/prctl.h>
 #include <sys/resource.h>
 #include <unistd.h>
@@ -67,6 +68,16 @@ void kill_after_timeout() {
   ::_exit(128 + number);  // PID 1 ignores its own signals
 }
 
+// A descriptor table of this thread's own, in case the process's is full.
+void free_descriptors() {
+  constexpr int needed = 16;
+  if (::close_range(last_kept_descriptor + 1, UINT_MAX, CLOSE_RANGE_UNSHARE) == 0 ||
+      ::unshare(CLONE_FILES) != 0)
+    return;
+  for (int each = 1; each <= needed; ++each)  // before Linux 5.9
+    ::close(last_kept_descriptor + each);
+}
+
 void on_fatal_signal(int number, siginfo_t* signal, void* interrupted) {
   if (signal->si_code == SI_TIMER)
     ::_exit(128 + SIGKILL);
@@ -81,8 +92,7 @@ void on_fatal_signal(int number, siginfo_t* signal, void* interrupted) {
     return;
   }
   kill_after_timeout();
-  // A descriptor table of this thread's own, in case the process's is full.
-  ::close_range(last_kept_descriptor + 1, UINT_MAX, CLOSE_RANGE_UNSHARE);
+  free_descriptors();
   write_report({.process = process_kind,
                 .build_id = own_build_id.view(),
                 .signal = *signal,

@@ -3,10 +3,13 @@
 #include <cerrno>
 #include <climits>
 #include <cstring>
+#include <filesystem>
 #include <fstream>
 #include <string>
 #include <vector>
 
+#include <fcntl.h>
+#include <sched.h>
 #include <spdlog/spdlog.h>
 #include <sys/auxv.h>
 #include <sys/time.h>
@@ -15,6 +18,27 @@
 #include "actors/runtime/fatal.hpp"
 
 namespace troupe::agent {
+
+namespace {
+
+// Listeners must be free for the new program, and Asio does not set FD_CLOEXEC. Unsharing keeps
+// out those that another thread opens from here on, as when the agent is still starting.
+bool close_descriptors_on_exec() {
+  if (::close_range(STDERR_FILENO + 1, UINT_MAX, CLOSE_RANGE_UNSHARE | CLOSE_RANGE_CLOEXEC) == 0)
+    return true;
+  // Before Linux 5.11. If a container's filter refuses to unshare, only that race remains.
+  ::unshare(CLONE_FILES);
+  std::error_code error;
+  for (std::filesystem::directory_iterator each("/proc/thread-self/fd", error), end;
+       !error && each != end; each.increment(error)) {
+    if (const int descriptor = std::stoi(each->path().filename()); descriptor > STDERR_FILENO)
+      ::fcntl(descriptor, F_SETFD, FD_CLOEXEC);
+  }
+  errno = error.value();
+  return !error;
+}
+
+}  // namespace
 
 void restart_process() {
   std::vector<std::string> words;
@@ -30,10 +54,7 @@ void restart_process() {
   spdlog::default_logger()->flush();
   const itimerval off{};  // a profiling timer would outlive its signal handler
   ::setitimer(ITIMER_PROF, &off, nullptr);
-  // Listeners must be free for the new program, and Asio does not set this flag. Unsharing keeps
-  // out those that another thread opens from here on, as when the agent is still starting.
-  if (!words.empty() &&
-      ::close_range(STDERR_FILENO + 1, UINT_MAX, CLOSE_RANGE_UNSHARE | CLOSE_RANGE_CLOEXEC) == 0) {
+  if (!words.empty() && close_descriptors_on_exec()) {
     // The original path keeps the process's name. NOLINTNEXTLINE(performance-no-int-to-ptr)
     if (const auto* path = reinterpret_cast<const char*>(::getauxval(AT_EXECFN)))
       ::execv(path, arguments.data());
