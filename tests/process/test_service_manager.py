@@ -2,11 +2,13 @@
 import contextlib
 import signal
 import socket
+import subprocess
 import time
+from concurrent.futures import ThreadPoolExecutor
 
 import pytest
 
-from support.agent import has_logged, wait_for
+from support.agent import BINARY, has_logged, wait_for
 from support.ports import free_port
 from support.sealing import IS_WANTED
 
@@ -68,3 +70,46 @@ def test_an_agent_is_ready_once_it_has_joined(agents, manager, managed):
 def test_a_manager_that_is_gone_does_not_keep_an_agent_from_its_work(agents, tmp_path):
     agent = agents(environment={"NOTIFY_SOCKET": str(tmp_path / "nobody")})
     assert has_logged(agent, "failed to notify systemd of READY=1: No such file or directory")
+
+
+def reload_by_signal(pid):
+    return subprocess.run([BINARY, "reload", f"-pid={pid}"], capture_output=True, text=True, timeout=60)
+
+
+def test_a_reload_by_signal_has_a_result_and_needs_no_token(agents):
+    agent = agents(config={"acl": {"enabled": True, "default_policy": "deny"}})
+    done = reload_by_signal(agent.process.pid)
+    assert (done.returncode, done.stdout) == (0, "Configuration reloaded\n")
+    assert "Configuration reloaded" in agent.log_text()
+    (agent.home / "agent.json").write_text('{"bogus": 1}')
+    done = reload_by_signal(agent.process.pid)
+    assert done.returncode == 1 and "bogus" in done.stderr
+
+
+def test_a_reload_by_signal_fails_without_an_agent():
+    # An empty $MAINPID must not fall back to HTTP, and 0 or -1 would signal many processes.
+    for pid in ("", "0", "-1", "1x", "99999999999"):
+        assert "-pid must be a process ID" in reload_by_signal(pid).stderr
+    with subprocess.Popen(["sleep", "60"]) as other, ThreadPoolExecutor() as pool:
+        pool.submit(other.wait)
+        assert "has exited" in reload_by_signal(other.pid).stderr
+    assert "No such process" in reload_by_signal(other.pid).stderr
+
+
+def test_validating_leaves_a_running_agent_alone(agents, tmp_path):
+    agent = agents()
+
+    def validate(*flags):
+        environment = {**agent.environment, "TROUPE_VALIDATE_ONLY": "1"}
+        return subprocess.run([*agent.command, *flags], env=environment, capture_output=True, text=True, timeout=60)
+
+    assert validate(f"-log-file={tmp_path}/log", f"-pid-file={tmp_path}/pid").returncode == 0
+    assert not list(tmp_path.iterdir())
+    for flag, cause in [
+        ("-hcl=bogus = 1", "bogus"),
+        (f"-log-file={tmp_path}/none/log", "does not exist"),
+        ('-hcl=check { name = "c", args = ["true"], interval = "1s" }', "cripts are disabled"),
+    ]:
+        done = validate(flag)
+        assert done.returncode == 1 and cause in done.stderr, done.stderr
+    assert agent.put("/v1/kv/a", "1").text == "true"

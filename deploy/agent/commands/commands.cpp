@@ -1,5 +1,6 @@
 #include "deploy/agent/commands/commands.hpp"
 
+#include <cstdlib>
 #include <filesystem>
 #include <fstream>
 #include <future>
@@ -10,6 +11,7 @@
 
 #include "actors/runtime/crash/crash_handler.hpp"
 #include "actors/runtime/open_files.hpp"
+#include "actors/runtime/reload_signal.hpp"
 #include "actors/telemetry/log.hpp"
 #include "deploy/agent/config/agent_config.hpp"
 #include "deploy/agent/config/agent_flags.hpp"
@@ -83,7 +85,9 @@ shutdown_kind wait_for_the_end(node& running, signals& requests) {
   for (;;) {
     switch (requests.next()) {
       case request_to_agent::reload:
-        running.reload();
+        running.reload([sender = requests.last_value()](const messages::result<void>& outcome) {
+          actors::send_reload_result(sender, outcome);
+        });
         break;
       case request_to_agent::metrics:
         running.log_metrics();
@@ -180,6 +184,12 @@ messages::result<std::unique_ptr<development_directory>> prepare_drill(agent_con
   return folder;
 }
 
+// A variable, not a flag, so that it works with any command line of a service manager.
+bool is_validate_only() {
+  const char* value = std::getenv("TROUPE_VALIDATE_ONLY");
+  return value != nullptr && std::string_view(value) == "1";
+}
+
 int run_agent(command_context& ctx) {
   if (ctx.see_flags) {
     see_agent_flags(ctx.see_flags);
@@ -195,6 +205,11 @@ int run_agent(command_context& ctx) {
       return 0;
     }
     return refuse(ctx, config.error().detail);
+  }
+  if (is_validate_only()) {
+    const auto valid = preflight_start(*std::move(config));
+    ctx.out(valid ? "Configuration is valid!\n" : "");
+    return valid ? 0 : refuse(ctx, valid.error().detail);
   }
   actors::allow_many_files();
   if (auto ready = set_up_log(config->log()); !ready)

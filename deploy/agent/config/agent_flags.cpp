@@ -165,7 +165,9 @@ struct reader {
         .variable("HTTP_PROXY", "Proxy for outbound HTTP requests.")
         .variable("HTTPS_PROXY", "Proxy for outbound HTTPS requests.")
         .variable("NO_PROXY", "Hosts to contact without a proxy.")
-        .variable("NOTIFY_SOCKET", "Socket for systemd readiness notifications.");
+        .variable("NOTIFY_SOCKET", "Socket for systemd readiness notifications.")
+        .variable("TROUPE_VALIDATE_ONLY",
+                  "If 1, check that the agent could start with these flags and files, and exit.");
     for (const auto& row : setting_table()) {
       if (!row.rules.has_flag())
         continue;

@@ -4,9 +4,12 @@
 #include <thread>
 #include <utility>
 
+#include <caf/event_based_actor.hpp>
 #include <caf/send.hpp>
 
 #include "actors/runtime/cache_budget.hpp"
+#include "actors/runtime/errors.hpp"
+#include "actors/runtime/exceptions.hpp"
 #include "actors/runtime/hold_timeout.hpp"
 #include "actors/runtime/own_request.hpp"
 #include "actors/telemetry/log.hpp"
@@ -163,8 +166,14 @@ node::node(std::unique_ptr<parts> made) : parts_(std::move(made)) {}
 
 node::~node() = default;
 
-void node::reload() {
-  caf::anon_send(parts_->local.keeper, actors::as_this_node<actors::m::ReloadRequest>());
+void node::reload(std::function<void(const result<void>&)> done) {
+  parts_->host.system->spawn(
+      [keeper = parts_->local.keeper, done = std::move(done)](caf::event_based_actor* self) {
+        actors::exceptions_are_fatal(*self);
+        self->request(keeper, caf::infinite, actors::as_this_node<actors::m::ReloadRequest>())
+            .then([done](const actors::m::Reloaded&) { done({}); },
+                  [done](const caf::error& why) { done(actors::from_caf(why)); });
+      });
 }
 
 void node::stop_listening() {

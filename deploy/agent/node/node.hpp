@@ -22,8 +22,8 @@ class node {
   // until then is closed again.
   static messages::result<std::unique_ptr<node>> start(agent_config config, callbacks tell);
 
-  // Reads the configuration again, soon; what came of it is in the log.
-  void reload();
+  // Reads the configuration again, soon. `done` is called on any thread.
+  void reload(std::function<void(const messages::result<void>&)> done);
   // What was counted in the last interval, a line each, at whatever level the log is kept.
   void log_metrics() const;
 

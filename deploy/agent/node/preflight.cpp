@@ -203,6 +203,21 @@ result<agent_config> preflight(const std::vector<std::string>& paths, const std:
   });
 }
 
+result<void> preflight_start(agent_config config) {
+  if (auto valid = preflight_lists(config); !valid)
+    return valid;
+  if (const auto tls = load_tls_contexts(config, config.resolved_tls, config.data_dir); !tls)
+    return tls.error();
+  config.warnings.clear();
+  for (const auto step : {preflight_paths, preflight_enrollment, preflight_snapshots}) {
+    if (auto valid = step(config); !valid)
+      return valid;
+  }
+  if (!config.warnings.empty())
+    return messages::failure{messages::errc::bad_request, config.warnings.front()};
+  return {};
+}
+
 result<void> preflight_lists(agent_config config) {
   for (const auto& valid : {dns_front::check(config), gossip_pools::check(config)}) {
     if (!valid)

@@ -17,6 +17,10 @@ messages::result<agent_config> preflight(const std::vector<std::string>& paths,
                                          const std::string& format,
                                          consul_state found = consul_state::refused);
 
+// For an agent that is about to start as this user, so what depends on the host is an error. It
+// changes nothing, and leaves the data and the ports to an agent that is still running.
+messages::result<void> preflight_start(agent_config config);
+
 // The lists that are checked only when their part starts: services, checks, recursors and networks.
 messages::result<void> preflight_lists(agent_config config);
 

@@ -137,6 +137,7 @@ std::optional<request_to_agent> signals::take(int timeout_ms) {
   signalfd_siginfo info{};
   if ((either[1].revents & POLLIN) == 0 || ::read(caught_, &info, sizeof info) != sizeof info)
     return std::nullopt;
+  last_value_ = info.ssi_code == SI_QUEUE ? info.ssi_int : 0;
   return info.ssi_signo == SIGCHLD ? std::nullopt : meaning_of(static_cast<int>(info.ssi_signo));
 }
 

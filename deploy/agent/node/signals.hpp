@@ -34,6 +34,8 @@ class signals {
   // Waits for one; nothing if none came in time. On the main thread, whose children it reaps.
   request_to_agent next();
   std::optional<request_to_agent> next_within(std::chrono::milliseconds time);
+  // What sigqueue() sent with the last signal, or 0.
+  int last_value() const { return last_value_; }
 
   // A second signal while the agent ends, or an end that takes too long, forces it.
   static void force_the_end_if_asked_again();
@@ -46,6 +48,7 @@ class signals {
 
   int caught_;                // a signalfd
   std::array<int, 2> asked_;  // a pipe: a byte for each request from within
+  int last_value_ = 0;
 };
 
 }  // namespace troupe::agent

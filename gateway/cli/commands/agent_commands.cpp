@@ -1,4 +1,5 @@
 // members, info, leave, reload, monitor, version.
+#include <charconv>
 #include <csignal>
 #include <cstdlib>
 #include <map>
@@ -6,6 +7,7 @@
 #include <fmt/format.h>
 #include <re2/re2.h>
 
+#include "actors/runtime/reload_signal.hpp"
 #include "gateway/cli/api_client.hpp"
 #include "gateway/cli/command_context.hpp"
 #include "gateway/cli/json_text.hpp"
@@ -150,9 +152,26 @@ int leave(command_context& ctx) {
   return 0;
 }
 
+int reload_process(command_context& ctx, const std::string& pid) {
+  pid_t number = 0;
+  const auto* end = pid.data() + pid.size();
+  if (std::from_chars(pid.data(), end, number).ptr != end || number <= 0)
+    return ctx.usage_error("-pid must be a process ID");
+  if (const auto reloaded = actors::reload_by_signal(number); !reloaded)
+    return ctx.fail("Error reloading: " + reloaded.error().detail);
+  ctx.out("Configuration reloaded\n");
+  return 0;
+}
+
 int reload(command_context& ctx) {
+  std::optional<std::string> pid;
+  ctx.flags.add("pid", &pid,
+                "Send SIGHUP to the agent with this process ID and wait for the result, instead of "
+                "using the HTTP API. Needs no token.");
   if (const auto done = ctx.parse())
     return *done;
+  if (pid)
+    return reload_process(ctx, *pid);
   const auto answer = ctx.client.expect("PUT", "/v1/agent/reload");
   if (!answer)
     return failed_request(ctx, "Error reloading", answer.error());
