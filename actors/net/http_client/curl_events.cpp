@@ -15,8 +15,7 @@ curl_events::curl_events()
       multi_(curl_multi_init()) {}
 
 curl_events::~curl_events() {
-  if (easy_ != nullptr)
-    curl_multi_remove_handle(multi_, easy_);
+  stop();
   curl_multi_cleanup(multi_);
   for (const int each : {timer_, epoll_}) {
     if (each >= 0)
@@ -32,6 +31,12 @@ bool curl_events::start(CURL* easy) {
     return false;
   easy_ = easy;
   return set_timer();
+}
+
+void curl_events::stop() {
+  if (easy_ != nullptr)
+    curl_multi_remove_handle(multi_, easy_);
+  easy_ = nullptr;
 }
 
 std::optional<CURLcode> curl_events::advance() {

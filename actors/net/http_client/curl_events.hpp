@@ -17,6 +17,8 @@ class curl_events {
 
   // `easy` outlives this object. False: out of descriptors or memory.
   bool start(CURL* easy);
+  // Its connection stays open for the next start().
+  void stop();
   int descriptor() const { return epoll_; }
   // Handles what is ready. Returns the transfer's result at its end.
   std::optional<CURLcode> advance();

@@ -29,6 +29,12 @@ class tls_handover {
   // A CURLOPT_SSL_CTX_FUNCTION. `self` outlives the connections.
   static CURLcode prepare(CURL* easy, void* context, void* self);
 
+  // A new connection needs all handshakes again.
+  void on_new_connection() {
+    handshakes_ = 0;
+    error_.clear();
+  }
+
   // libcurl's own verification is off, so no request may be sent unless this is true.
   bool is_complete() const { return handshakes_ == server_names_.size() && error_.empty(); }
   // Why TLS failed, in Go's words. Empty: it did not.

@@ -22,15 +22,14 @@ bool is_transient(const result<response>& outcome, const retry_policy& policy) {
          (policy.is_also_transient && policy.is_also_transient(*outcome));
 }
 
-// Zero without the header, and for its date form.
-milliseconds retry_after(const result<response>& outcome) {
-  const auto text = outcome ? outcome->header("retry-after") : std::string();
+}  // namespace
+
+std::chrono::seconds retry_after(const response& received) {
+  const auto text = received.header("retry-after");
   std::uint32_t seconds = 0;
   std::from_chars(text.data(), text.data() + text.size(), seconds);
   return std::chrono::seconds{seconds};
 }
-
-}  // namespace
 
 result<response> send_with_retries(const transport& over, const std::function<request()>& make,
                                    const retry_policy& policy) {
@@ -39,7 +38,8 @@ result<response> send_with_retries(const transport& over, const std::function<re
     auto outcome = over.send(make());
     if (attempt >= policy.attempts || !is_transient(outcome, policy))
       return outcome;
-    const auto pause = std::min(std::max(backoff, retry_after(outcome)), policy.pause_max);
+    const milliseconds asked = outcome ? retry_after(*outcome) : std::chrono::seconds{0};
+    const auto pause = std::min(std::max(backoff, asked), policy.pause_max);
     if (policy.on_retry)
       policy.on_retry(outcome, pause);
     if (!over.pause(pause))

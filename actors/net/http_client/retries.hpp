@@ -20,6 +20,9 @@ struct retry_policy {
       nullptr;
 };
 
+// Zero without the header, and for its date form.
+std::chrono::seconds retry_after(const response& received);
+
 // Returns the outcome of the last attempt. `make` is called for each, so that it can sign anew.
 messages::result<response> send_with_retries(const transport& over,
                                              const std::function<request()>& make,

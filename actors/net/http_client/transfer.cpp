@@ -114,6 +114,23 @@ class transfer::state {
     return {};
   }
 
+  result<void> restart(request sent) {
+    auto url = parse_target_url(sent.url);
+    if (!url || url->scheme != url_.scheme || url->authority != url_.authority)
+      return failure{errc::failed, "the URL is not of the same server"};
+    events_.stop();
+    curl_easy_reset(easy_.get());
+    headers_.reset();
+    sent_ = std::move(sent);
+    url_ = *std::move(url);
+    received_ = {};
+    received_bytes_ = 0;
+    is_connected_ = has_head_ = is_stopped_ = false;
+    error_ = {};
+    return start();
+  }
+
+  int status() const { return received_.status; }
   int descriptor() const { return events_.descriptor(); }
 
   std::optional<result<response>> advance() {
@@ -205,7 +222,8 @@ class transfer::state {
       names.push_back(options_.proxy->host);
     if (url_.uses_tls())
       names.push_back(options_.server_name.empty() ? url_.host : options_.server_name);
-    handover_.emplace(options_.tls, std::move(names));
+    if (!handover_)  // an open connection points to it
+      handover_.emplace(options_.tls, std::move(names));
     set(CURLOPT_SSL_CTX_FUNCTION, tls_handover::prepare);
     set(CURLOPT_SSL_CTX_DATA, &*handover_);
     for (const auto off :
@@ -332,6 +350,8 @@ class transfer::state {
 
   static curl_socket_t open_socket(void* to, curlsocktype /*purpose*/, curl_sockaddr* address) {
     auto& self = *static_cast<state*>(to);
+    if (self.handover_)
+      self.handover_->on_new_connection();
     if (self.first_address_.empty())
       self.first_address_ = address->family == AF_UNIX ? "unix " + self.options_.unix_socket
                                                        : "tcp " + socket_address_text(*address);
@@ -420,6 +440,14 @@ result<std::unique_ptr<transfer>> transfer::start(request sent, transfer_options
 transfer::transfer(std::unique_ptr<state> started) : state_(std::move(started)) {}
 
 transfer::~transfer() = default;
+
+result<void> transfer::restart(request sent) {
+  return state_->restart(std::move(sent));
+}
+
+int transfer::status() const {
+  return state_->status();
+}
 
 int transfer::descriptor() const {
   return state_->descriptor();

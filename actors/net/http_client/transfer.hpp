@@ -1,5 +1,5 @@
-// One request on libcurl, on a connection of its own. It never blocks: its owner waits for one
-// descriptor, in whatever way suits it. This is the only place that configures libcurl.
+// One request at a time on libcurl, on a connection of its own. It never blocks: its owner waits
+// for one descriptor, in whatever way suits it. This is the only place that configures libcurl.
 #pragma once
 
 #include <functional>
@@ -50,6 +50,12 @@ class transfer {
   transfer(const transfer&) = delete;
   transfer& operator=(const transfer&) = delete;
 
+  // After the outcome: another request to the same server, with the same options. It reuses the
+  // connection if that is still open.
+  messages::result<void> restart(request sent);
+
+  // Of the response so far; 0: none.
+  int status() const;
   // Readable when advance() has work to do.
   int descriptor() const;
   // Returns the outcome once, at the end. Fails as transport::send() does.
