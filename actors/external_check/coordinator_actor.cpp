@@ -112,6 +112,7 @@ class coordinator_state {
     for (const auto& checker : core_->tick(now()))
       log::warn("external checks: agent {} has stopped reporting; reassigning its checks", checker);
     update_catalog();
+    report_unmarked(core_->unmarked_checks());
     if (core_->is_assigning())
       publish(core_->status());
     tick_.send_at(self_, now() + coordination_interval);
@@ -121,6 +122,7 @@ class coordinator_state {
     core_.reset();
     changed_nodes_.clear();
     reads_all_ = true;
+    report_unmarked({});
     publish({});
     if (term_ != 0)
       core_.emplace(now());
@@ -202,10 +204,34 @@ class coordinator_state {
     retry_at_ = now() + write_retry_pause;
   }
 
+  // Their statuses stay, since another program may write them. Only the log names the nodes,
+  // because ACLs may hide those from a reader of the problem.
+  void report_unmarked(const std::map<std::string, int>& checks) {
+    if (checks == unmarked_)
+      return;
+    for (const auto& [node, count] : checks) {
+      if (!unmarked_.contains(node))
+        log::warn(
+            "external checks: no agent runs the checks of node {}, which lacks the metadata "
+            "external-node: checks={}",
+            node, count);
+    }
+    unmarked_ = checks;
+    std::vector<condition> held;
+    if (!checks.empty())
+      held.push_back({.kind = "external_checker",
+                      .subject = "unmarked",
+                      .title = "No agent runs some checks that have a definition",
+                      .cause = "Their nodes have neither an agent nor the metadata external-node",
+                      .remedy = "external_node"});
+    unmarked_condition_ = hold_conditions(std::move(held));
+  }
+
   void publish(const m::ExternalChecksStatus& status) {
     if (std::exchange(unassigned_, status.unassigned()) == 0 && unassigned_ > 0)
       log::warn(
-          "external checks: no agent can run some checks; their output will name the cause: "
+          "external checks: no agent can run some checks; their output or this log names the "
+          "cause: "
           "checks={}",
           unassigned_);
     auto& all = process_metrics();
@@ -230,6 +256,8 @@ class coordinator_state {
   bool reads_all_ = true;
   bool is_writing_ = false;
 
+  std::map<std::string, int> unmarked_;
+  held_conditions unmarked_condition_;
   int unassigned_ = 0;
   time_point retry_at_;
   next_tick<m::ExternalCheckTick> tick_;

@@ -63,13 +63,17 @@ std::uint64_t affinity(std::uint64_t key, std::uint64_t seed) {
 coordinator_core::coordinator_core(time_point now) : assigns_from_(now + roll_call) {}
 
 void coordinator_core::set_node(const std::string& node, node_checks found, time_point now) {
+  unmarked_checks_.erase(node);
   auto& keys = keys_[node];
   auto obsolete = std::exchange(keys, {});
   for (auto& row : found.rows) {
     const auto known = obsolete.find(row.check_id());
     auto* before = known == obsolete.end() ? nullptr : &checks_.at(known->second);
-    if (!found.is_marked && row.type() != external_check_type)
+    if (!found.is_marked && row.type() != external_check_type) {
+      if (plan_external_check(row))
+        ++unmarked_checks_[node];
       continue;
+    }
     const bool is_untouched = before != nullptr &&
                               before->row.modify_index() == row.modify_index() &&
                               before->is_marked == found.is_marked;
@@ -319,6 +323,10 @@ m::ExternalChecksStatus coordinator_core::status() const {
       all.set_unassigned(all.unassigned() + 1);
   }
   all.set_checks(static_cast<int>(checks_.size()));
+  for (const auto& [node, count] : unmarked_checks_) {
+    all.set_checks(all.checks() + count);
+    all.set_unassigned(all.unassigned() + count);
+  }
 
   for (const auto& [name, each] : checkers_) {
     auto& row = *all.add_checkers();

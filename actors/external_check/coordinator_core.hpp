@@ -40,7 +40,7 @@ class coordinator_core {
  public:
   explicit coordinator_core(time_point now);
 
-  // All external checks of a node. Its name is folded.
+  // All checks of a node that expect a runner. Its name is folded.
   void set_node(const std::string& node, node_checks found, time_point now);
 
   m::CheckerOrders on_report(const m::CheckerReport& report, checker_rights rights, time_point now);
@@ -50,6 +50,8 @@ class coordinator_core {
   // One batch. It fails if a row has changed since set_node().
   m::Txn pending_writes(time_point now) const;
   m::ExternalChecksStatus status() const;
+  // By node: runnable checks that nobody runs, because their node is not marked as external.
+  const std::map<std::string, int>& unmarked_checks() const { return unmarked_checks_; }
   bool is_assigning() const { return is_assigning_; }
 
  private:
@@ -89,6 +91,7 @@ class coordinator_core {
   std::map<std::string, checker> checkers_;
   std::unordered_map<std::uint64_t, check> checks_;
   std::map<std::string, std::map<std::string, std::uint64_t>> keys_;  // by node and check ID
+  std::map<std::string, int> unmarked_checks_;
 };
 
 }  // namespace troupe::actors::external

@@ -14,7 +14,7 @@ from support.access import DENY, ROOT, ask, made, run, token_for
 from support.agent import BINARY, wait_for
 from support.datacenter import datacenter
 from support.mesh_traffic import api
-from support.problems import problem
+from support.problems import problem, without
 
 COORDINATES = {"external_checks": {"enabled": True}}
 CHECKS = {"external_checks": {"enabled": True, "allowed_cidrs": ["127.0.0.1/32"]}}
@@ -73,7 +73,6 @@ def test_agents_share_checks_take_over_and_none_stays_passing_without_them(agent
     nodes = [f"Ext.{number}" for number in range(24)]
     for node in nodes:
         register(server, node, HTTP=target.url)
-    api(server, "PUT", "catalog/register", registration("unmarked", "passing", TCP="127.0.0.1:1") | {"NodeMeta": {}})
     expect(server, nodes, "passing", "200 OK")
     wait_for(lambda: (found := shares(server)).keys() == {"a", "b"} and sum(found.values()) == 24, 30, what="two shares")
     first.pause()
@@ -81,6 +80,7 @@ def test_agents_share_checks_take_over_and_none_stays_passing_without_them(agent
     expect(server, nodes, "warning")
     assert shares(server) == {"b": 24}
     assert run(server, "operator external-checks").returncode == 0
+    api(server, "PUT", "catalog/register", registration("unmarked", "passing", TCP="127.0.0.1:1") | {"NodeMeta": {}})
     register(server, nodes[0], "passing", HTTP=target.url)
     expect(server, nodes, "warning")
     for each in (first, second, server):
@@ -98,7 +98,7 @@ def test_the_checks_of_a_node_that_loses_its_mark_do_not_stay_passing(agents, ta
     expect(agent, ["ext"], "passing")
     api(agent, "PUT", "catalog/register", node | {"Service": {"Service": "cache"}})
     expect(agent, ["ext"], "critical", "lost the metadata external-node")
-    wait_for(lambda: api(agent, "GET", "operator/external-checks")["Checks"] == 0, what="the check left to its owner")
+    problem(agent, "external_checker")
     assert "true or false" in agent.put("/v1/catalog/register", node | {"NodeMeta": {"external-node": "yes"}}).text
     api(agent, "PUT", "catalog/register", node | {"NodeMeta": {"external-node": "True"}})
     expect(agent, ["ext"], "passing")
@@ -226,6 +226,17 @@ def test_a_new_leader_knows_that_a_node_has_lost_its_mark(agents, target, how):
     agent.kill()
     agent.start()
     expect(agent, ["ext"], "critical", "lost the metadata external-node")
+
+
+def test_a_definition_without_a_runner_is_reported(agents, target):
+    agent = agents(config=CHECKS)
+    api(agent, "PUT", "catalog/register", registration("ext", "passing", HTTP=target.url) | {"NodeMeta": {"esm-group": "a"}})
+    assert "external-node" in problem(agent, "external_checker")["NextStep"]
+    assert run(agent, "operator external-checks").returncode == 2
+    wait_for(lambda: "checks of node ext" in agent.log_text())
+    expect(agent, ["ext"], "passing")
+    register(agent, "ext", HTTP=target.url)
+    without(agent, "external_checker")
 
 
 def test_a_contended_check_holds_up_no_other(agents, target):
