@@ -33,10 +33,11 @@ struct status_server::client {
 };
 
 status_server::status_server(boost::asio::io_context& context, const socket_address& address,
-                             std::function<std::string()> problem)
+                             const std::string& owner, probe readiness, probe liveness)
     : loop_(event_loop::of(context)),
-      problem_(std::move(problem)),
-      listener_(*loop_, address, "proxy: the metrics listener",
+      readiness_(std::move(readiness)),
+      liveness_(std::move(liveness)),
+      listener_(*loop_, address, owner + ": the metrics listener",
                 [this](int descriptor, const native_address&) { accept(descriptor); }) {}
 
 status_server::~status_server() = default;
@@ -80,10 +81,11 @@ std::string status_server::respond(std::string_view request) const {
   const auto path = request.substr(0, request.find_first_of(" ?"));
   if (path == "/metrics")
     return http_response("200 OK", to_prometheus(process_metrics().totals(), {}), is_head);
-  if (path != "/ready")
-    return http_response("404 Not Found", "the paths are /metrics and /ready\n", is_head);
-  const auto problem = problem_();
-  return problem.empty() ? http_response("200 OK", "ready\n", is_head)
+  if (path != "/ready" && path != "/live")
+    return http_response("404 Not Found", "the paths are /metrics, /live and /ready\n", is_head);
+  const auto& check = path == "/ready" ? readiness_ : liveness_;
+  const auto problem = check ? check() : "";
+  return problem.empty() ? http_response("200 OK", fmt::format("{}\n", path.substr(1)), is_head)
                          : http_response("503 Service Unavailable", problem + '\n', is_head);
 }
 

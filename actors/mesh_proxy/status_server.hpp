@@ -1,4 +1,4 @@
-// The HTTP listener of a standalone proxy: /metrics for Prometheus, and /ready.
+// The HTTP listener of a process without an agent: /metrics for Prometheus, /live and /ready.
 #pragma once
 
 #include <functional>
@@ -12,9 +12,12 @@ namespace troupe::actors::mesh_proxy {
 
 class status_server {
  public:
-  // `problem` says why the proxy is not ready; empty: it is.
+  // Why the probe fails; empty: it passes.
+  using probe = std::function<std::string()>;
+
+  // `owner` begins its log lines. Without `liveness`, a response is the sign of life.
   status_server(boost::asio::io_context& context, const socket_address& address,
-                std::function<std::string()> problem);
+                const std::string& owner, probe readiness, probe liveness = nullptr);
   ~status_server();
   status_server(const status_server&) = delete;
   status_server& operator=(const status_server&) = delete;
@@ -30,7 +33,8 @@ class status_server {
   std::string respond(std::string_view request) const;
 
   std::shared_ptr<event_loop> loop_;
-  std::function<std::string()> problem_;
+  probe readiness_;
+  probe liveness_;
   std::list<client> clients_;
   socket_listener listener_;
 };

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "messages/catalog/check_ids.hpp"
+#include "messages/catalog/kubernetes_sync.hpp"
 #include "messages/text/utf8.hpp"
 #include "storage/catalog/catalog_counts.hpp"
 #include "storage/catalog/tables.hpp"
@@ -59,7 +60,8 @@ void add_check(const storage::read_transaction& txn, const m::HealthCheck& row, 
                       .name = first_line(row.name()),
                       .text = first_line(row.output().empty() ? row.notes() : row.output()),
                       .runbook = first_url(row.notes()),
-                      .since = since.time};
+                      .since = since.time,
+                      .is_of_pod = row.type() == m::kubernetes_sync::readiness_check_type};
   // Without a type, no agent runs it.
   check.has_run =
       row.type().empty() || !row.output().empty() || row.modify_index() != row.create_index();

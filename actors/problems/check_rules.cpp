@@ -177,9 +177,16 @@ class check_grouping {
         continue;
       }
       is_down = is_down || check.is_critical;
-      causes.insert(&add_of_instance(node.name, id, instance.service, check));
+      if (!is_rollout(instance.service, check))
+        causes.insert(&add_of_instance(node.name, id, instance.service, check));
     }
     down_[instance.service] += is_down ? 1 : 0;
+  }
+
+  // Every pod starts unready, and Kubernetes keeps others running meanwhile.
+  bool is_rollout(const std::string& service, const failing_check& check) const {
+    return check.is_of_pod && check.is_starting &&
+           capacities_.at(service).down() < failing_.instance_counts.at(service);
   }
 
   m::Problem describe(cause& of) const {

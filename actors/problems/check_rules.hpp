@@ -25,6 +25,7 @@ struct failing_check {
   unix_time since{0};
   bool is_starting = false;  // it is new, and has not passed yet
   bool has_run = true;
+  bool is_of_pod = false;  // the readiness of a Kubernetes endpoint
 };
 
 struct affected_instance {

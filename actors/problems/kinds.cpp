@@ -58,6 +58,10 @@ constexpr kind kinds[] = {
     {"tag_unheld", catalog, "Lookups by that tag find nothing",
      "Promote a healthy instance, so that its tag check passes. See `troupe timeline -kind tag "
      "-service{}`."},
+    {"kubernetes_sync", catalog, "Its instances keep their last health and address",
+     "Start `troupe sync kubernetes`, or fix what its log reports. If it was removed on purpose, "
+     "deregister the node{} with `PUT /v1/catalog/deregister`. See "
+     "reference/kubernetes-sync.md#removing-the-sync."},
     {"maintenance", catalog, no_instances,
      "When the work is done, run `troupe maint -disable{}` on the node."},
     {"traffic", catalog, "",
@@ -174,6 +178,9 @@ constexpr std::pair<std::string_view, std::string_view> remedies[] = {
     {"dns_token",
      "Run `troupe secure dns` once for all enrolled agents, or correct acl.tokens.dns on this one. "
      "See secure.md#dns."},
+    {"external_node",
+     "Set the metadata external-node on the nodes that the leader's log names, or register their "
+     "checks without a Definition. See external-checks.md."},
     {"external_service",
      "Register it again. Otherwise this ends after an hour. See external-checks.md."},
     {"intention", "Run `troupe intention why{}`."},

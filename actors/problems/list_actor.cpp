@@ -14,6 +14,7 @@
 #include "actors/problems/check_reader.hpp"
 #include "actors/problems/lost_services.hpp"
 #include "actors/problems/problem_list.hpp"
+#include "actors/problems/sync_reader.hpp"
 #include "actors/runtime/errors.hpp"
 #include "actors/runtime/outside.hpp"
 #include "actors/runtime/protobuf_messages.hpp"
@@ -100,6 +101,7 @@ class list_state {
     if (may_read_state)
       read_checks(now.wall);
     check_leader(now);
+    check_syncs(now);
     if (!std::exchange(is_changed_, false))
       return;
     auto causes = causes_for(nullptr);
@@ -137,16 +139,29 @@ class list_state {
                no_leader(needs_.datacenter)};
     else if (!version_ || !raft.is_complete() || raft.last_contact() > state_age_max)
       found = {unchecked("health", "This server's state is outdated")};
+    is_current_ = found.empty();
     own_.set("leader", std::move(found), now);
     const auto before = std::exchange(own_lasting_, own_.lasting(now.steady));
     is_changed_ = is_changed_ || !std::ranges::equal(before, own_lasting_, {},
                                                      &m::Problem::severity, &m::Problem::severity);
   }
 
+  void check_syncs(moment now) {
+    const auto locks =
+        storage::checked_read(*needs_.state, [](const auto& txn) { return read_sync_locks(txn); });
+    if (!locks)  // read_checks() reports it
+      return;
+    const auto before = std::exchange(stalled_syncs_, syncs_.update(*locks, is_current_, now));
+    const auto content = [](const m::Problem& each) { return each.SerializeAsString(); };
+    is_changed_ = is_changed_ || !std::ranges::equal(before, stalled_syncs_, {}, content, content);
+  }
+
   problem_set causes_for(const caller_ptr& who) const {
     const auto may = read_access_of(who);
     auto found = group_checks(checks_, may, reads_all(who, resource::node));
-    for (auto& each : lost_.apply(monitored_)) {
+    auto others = lost_.apply(monitored_);
+    std::ranges::copy(stalled_syncs_, std::back_inserter(others));
+    for (auto& each : others) {
       if (is_visible(each, may))
         found.problems.push_back(std::move(each));
       else
@@ -176,6 +191,9 @@ class list_state {
   m::Problems monitored_;
   problem_sources own_;
   problem_set own_lasting_;
+  bool is_current_ = false;  // this server's state follows a leader
+  sync_heartbeats syncs_;
+  problem_set stalled_syncs_;
   lost_services lost_;
   bool has_new_reports_ = false;  // since lost_ was updated
   check_reader reader_;

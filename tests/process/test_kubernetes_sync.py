@@ -6,7 +6,6 @@ import http.server
 import json
 import re
 import ssl
-import subprocess
 import threading
 import urllib.request
 import uuid
@@ -14,16 +13,14 @@ import uuid
 import pytest
 
 from support.access import DENY, ROOT, ask, run, token_for
-from support.agent import BINARY, wait_for
+from support.agent import wait_for
 from support.kubernetes import kubernetes  # noqa: F401
-from support.process_owner import end_processes
-from support.runbook import PAGES
+from support.kubernetes_sync import ACTIVE, BLOCKS, NODE, STANDBY, SYNCED, replica
+from support.problems import all_clear, problem
 from support.sanitizers import SANITIZER_OPTIONS
 
-BLOCKS = dict(re.findall(r"^```(\w+)\n(.*?)^```", (PAGES / "kubernetes-sync.md").read_text(), re.M | re.S))
-NODE, RBAC = "kubernetes-sync", "/apis/rbac.authorization.k8s.io/v1"
+RBAC = "/apis/rbac.authorization.k8s.io/v1"
 PORTS = [{"name": "admin", "port": 9090}, {"name": "http", "port": 8080}]
-ACTIVE, SYNCED = "holding the lock", "initial sync finished"
 
 
 class relay(http.server.BaseHTTPRequestHandler):
@@ -49,28 +46,6 @@ class relay(http.server.BaseHTTPRequestHandler):
                 self.server.is_flowing.wait()
 
     do_GET = do_PUT = forward  # noqa: N815
-
-
-class replica:
-    def __init__(self, log, flags, environment):
-        self.log = log
-        with log.open("w") as file:
-            self.process = subprocess.Popen([BINARY, "sync", "kubernetes", *flags], env=environment, stdout=file, stderr=file)
-
-    def count(self, text):
-        return self.log.read_text().count(text)
-
-    def logs(self, text, times=1):
-        wait_for(lambda: self.count(text) >= times, 30, what=text)
-        return self
-
-    def stop(self):
-        self.process.terminate()
-        assert self.process.wait(30) == 0
-
-    def close(self):
-        end_processes(self.process)
-        print(self.log.read_text()[-4000:])
 
 
 class installation:
@@ -131,9 +106,9 @@ class installation:
         if self.api.request("POST", path, body)[0] != 201:
             self.api.must("PATCH", f"{path}/{body['metadata']['name']}", body)
 
-    def service(self, name, /, **annotations):
+    def service(self, name, /, spec=None, **annotations):
         named = {f"consul.hashicorp.com/service-{key}": value for key, value in {"sync": "true", **annotations}.items() if value}
-        spec = {"clusterIP": "None", "ports": [{"name": "http", "port": 80}, {"name": "admin", "port": 90}]}
+        spec = spec or {"clusterIP": "None", "ports": [{"name": "http", "port": 80}, {"name": "admin", "port": 90}]}
         self.apply(f"{self.core}/services", {"metadata": {"name": name, "annotations": named}, "spec": spec})
 
     def slice(self, service, *hosts, name=None, **fields):
@@ -229,6 +204,49 @@ def test_annotations_and_selection(site):
     assert site.hosts("shop") == []
 
 
+def pod(number, address=None, **conditions):
+    return {"addresses": [address or f"10.0.0.{number}"], "conditions": conditions, "targetRef": {"name": f"web-{number}"}, "zone": "a"}
+
+
+def test_a_rollout_is_no_problem_but_a_failed_pod_is(site):
+    site.service("web")
+    site.slice("web", endpoints=[pod(1), pod(2), pod(3)])
+    site.start().logs(SYNCED)
+    site.slice("web", endpoints=[pod(1), pod(2), pod(3, ready=False, serving=True, terminating=True), pod(4, ready=False)])
+    site.reaches("web", 1, 2, -4)
+    site.deploy("broken", -1)
+    problem(site.server, "service_check", Service="broken", Severity="critical")
+    site.slice("broken", 1)
+    all_clear(site.server)
+    site.slice("web", endpoints=[pod(1), pod(2, ready=False), pod(4)])
+    assert "Pod web-2 is not ready" in problem(site.server, "service_check", Service="web", Severity="warning")["Detail"]
+
+
+def test_naming_a_port_removes_no_instance(site):
+    site.service("web", spec={"clusterIP": "None", "ports": [{"port": 80}]})
+    site.slice("web", 1, 2, 3, ports=[{"port": 8000}])
+    sync = site.start().logs(SYNCED)
+    site.service("web", tags="named")
+    wait_for(lambda: [(each["Service"]["Port"], len(each["Service"]["Tags"])) for each in site.instances("web")] == [(8000, 2)] * 3)
+    site.slice("web", 1, 2, 3)
+    wait_for(lambda: [each["Service"]["Port"] for each in site.instances("web")] == [8080] * 3)
+    assert sync.count("instances, removed") == sync.count("instances, removed 0")
+
+
+def test_external_names_zones_and_dual_stack_pods(site):
+    site.service("db", spec={"type": "ExternalName", "externalName": "db.example.com.", "ports": [{"port": 5432}]})
+    site.slice("db", 9)
+    site.service("web")
+    site.slice("web", endpoints=[pod(1)])
+    site.slice("web", name="v6", addressType="IPv6", endpoints=[pod(1, "fd00::1")])
+    sync = site.start("-region=eu", "-repair-interval=1s").logs("instances from the catalog", 3)
+    assert sync.count("wrote") == 2
+    (db,), (web,) = site.instances("db"), site.instances("web")
+    assert (db["Service"]["Address"], db["Service"]["Port"], db["Checks"][0]["Status"]) == ("db.example.com", 5432, "passing")
+    assert (web["Service"]["ID"], web["Service"]["Locality"]) == (f"k8s:{site.space}:web:10.0.0.1", {"Region": "eu", "Zone": "a"})
+    assert web["Service"]["TaggedAddresses"]["lan_ipv6"] == {"Address": "fd00::1", "Port": 8080}
+
+
 def test_a_bad_service_keeps_its_instances_and_blocks_no_other(site):
     site.use_policy(BLOCKS["hcl"] + 'service "vault" { policy = "read" }')
     bad = [{"sync": "maybe"}, {"name": "Consul"}, {"name": "a b"}, {"port": "70000"}, {"weight": "0"}, {"tags": "t" * 2001}]
@@ -290,9 +308,9 @@ def test_nothing_is_removed_without_complete_lists(site, closed_port):
         site.start(flag).logs(error).stop()
     site.start("-k8s-source-namespace=default").logs("status 403").stop()
     site.replace_file("kubeconfig", (site.home / "kubeconfig").read_text().replace(str(proxy.server_port), str(closed_port)))
-    site.start(flag).logs("retrying")
+    site.start(flag).logs("retrying").stop()
     assert site.hosts("web") == [*range(1, 103)]
-    site.start()  # takes over from the one that is cut off
+    site.start()
     site.reaches("web", *range(2, 103))
 
 
@@ -336,7 +354,7 @@ def test_a_delayed_write_of_a_former_lock_holder_is_fenced(site):
     site.deploy("web", 1)
     proxy = site.proxy(lambda: http.client.HTTPConnection("127.0.0.1", site.server.port))
     first = site.start(f"-http-addr=127.0.0.1:{proxy.server_port}").logs(SYNCED)
-    second = site.start().logs("another replica holds the lock")
+    second = site.start().logs(STANDBY)
     is_held, is_released = threading.Event(), threading.Event()
 
     def delay(path):
@@ -372,6 +390,7 @@ def test_invalid_flags_and_the_node_of_an_agent_are_refused(site):
         "-watch-timeout=0s",
         "-repair-interval=2h",
         "-log-level=x",
+        "-metrics-addr=9102",
         "-allow-k8s-namespace=a,b",
         "-deny-k8s-namespace=Default",
         "-k8s-source-namespace=*",

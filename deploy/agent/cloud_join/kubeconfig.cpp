@@ -1,6 +1,7 @@
 #include "deploy/agent/cloud_join/kubeconfig.hpp"
 
 #include <filesystem>
+#include <limits>
 #include <sstream>
 #include <system_error>
 #include <utility>
@@ -14,6 +15,7 @@
 #include "actors/runtime/http_text.hpp"
 #include "actors/runtime/text_file.hpp"
 #include "messages/go_compat/go_quote.hpp"
+#include "messages/go_compat/go_time.hpp"
 #include "messages/json/json_writer.hpp"
 #include "messages/network/host_port.hpp"
 #include "messages/text/base64.hpp"
@@ -58,6 +60,7 @@ struct kube_identity {
   std::string authorization;
   std::string certificate;  // PEM
   std::string key;
+  std::optional<std::int64_t> plugin_expiry_ns = {};
 };
 
 // Empty: there is no kubeconfig.
@@ -147,6 +150,9 @@ result<kube_identity> run_plugin(const kube_section& plugin, const std::string& 
                          status["clientCertificateData"].text(), status["clientKeyData"].text()};
   if (identity.authorization.empty() && identity.certificate.empty())
     return failure{errc::failed, fmt::format("exec plugin {} printed no credentials", command)};
+  const auto expiry = messages::parse_go_time(status["expirationTimestamp"].text());
+  identity.plugin_expiry_ns =
+      expiry && *expiry != 0 ? *expiry : std::numeric_limits<std::int64_t>::max();
   return identity;
 }
 
@@ -216,6 +222,7 @@ result<cluster_access> access_by(const kube_section& cluster, const kube_section
   if (!context)
     return context.error();
   access.authorization = identity->authorization;
+  access.plugin_expiry_ns = identity->plugin_expiry_ns;
   access.options.tls = *context;
   access.options.server_name = cluster.text("tls-server-name");
   if (!cluster.text("proxy-url").empty()) {

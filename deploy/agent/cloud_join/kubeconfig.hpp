@@ -2,6 +2,8 @@
 // pod's service account.
 #pragma once
 
+#include <cstdint>
+#include <optional>
 #include <string>
 
 #include "deploy/agent/cloud_join/api_session.hpp"
@@ -14,6 +16,8 @@ struct cluster_access {
   std::string server;
   std::string authorization;  // the header; empty: none
   http::transfer_options options;
+  // Unix time; the maximum if the plugin names none. Unset: no exec plugin has run.
+  std::optional<std::int64_t> plugin_expiry_ns = {};
 };
 
 // Runs the user's exec credential plugin, if there is one.

@@ -2,12 +2,15 @@
 
 #include <utility>
 
+#include <fmt/core.h>
+
 #include "gateway/cli/json_text.hpp"
 #include "gateway/cli/response_check.hpp"
 #include "messages/catalog/check_ids.hpp"
+#include "messages/catalog/kubernetes_sync.hpp"
+#include "messages/go_compat/go_time.hpp"
 #include "messages/json/json_codec.hpp"
 #include "messages/json/json_writer.hpp"
-#include "messages/txn/txn.pb.h"
 
 namespace troupe::agent::kubernetes_sync {
 
@@ -18,23 +21,18 @@ using messages::errc;
 using messages::failure;
 using messages::result;
 
+namespace protocol = messages::kubernetes_sync;
+
 namespace {
 
-std::string lock_prefix(const std::string& node) {
-  return "troupe/sync/" + node;
-}
+// Consul's mark of a lock's key, without which a replica of an earlier version does not take it.
+constexpr std::uint64_t lock_flags = 3304740253564472344;
 
 std::string readiness_check_id(const std::string& instance) {
   return instance + ":ready";
 }
 
-std::string fenced_transaction(const write_batch& batch, const std::string& node,
-                               const std::string& session) {
-  messages::TxnOps all;
-  auto& fence = *all.add_ops()->mutable_kv();
-  fence.set_verb("check-session");
-  fence.set_key(lock_prefix(node) + "/.lock");
-  fence.set_session(session);
+void add_operations(const write_batch& batch, const std::string& node, messages::TxnOps& all) {
   const auto add_service = [&](const char* verb, const synced_instance& instance) {
     auto& op = *all.add_ops()->mutable_service();
     op.set_verb(verb);
@@ -50,10 +48,15 @@ std::string fenced_transaction(const write_batch& batch, const std::string& node
     check.set_check_id(readiness_check_id(each.service.id()));
     check.set_name("Kubernetes readiness");
     check.set_service_id(each.service.id());
+    check.set_type(std::string(protocol::readiness_check_type));
     check.set_status(each.status);
+    check.set_output(each.output);
   }
   for (const auto& each : batch.removed)
     add_service("delete", each);
+}
+
+std::string transaction_json(const messages::TxnOps& all) {
   std::string body;
   messages::json_writer out(body, false);
   out.begin_array();
@@ -69,7 +72,8 @@ catalog_node::catalog_node(gateway::cli::api_client client, std::string name, in
     : client_(std::move(client)),
       context_{.descriptors = {stop_descriptor}},
       name_(std::move(name)),
-      claim_(claim_alone(client_, lock_prefix(name_))) {
+      lock_key_(
+          fmt::format("{}{}{}", protocol::lock_key_prefix, name_, protocol::lock_key_suffix)) {
   client_.never_stale();
   client_.mind(&context_);
 }
@@ -103,7 +107,7 @@ result<void> catalog_node::create_session() {
   const boost::json::object session{{"Name", "troupe sync kubernetes"},
                                     {"Node", name_},
                                     {"NodeChecks", boost::json::array()},
-                                    {"TTL", "15s"},
+                                    {"TTL", fmt::format("{}s", protocol::session_ttl.count())},
                                     {"LockDelay", "0s"}};
   const auto made = client_.expect<boost::json::object>("PUT", "/v1/session/create", {},
                                                         boost::json::serialize(session));
@@ -123,35 +127,57 @@ result<void> catalog_node::renew_session() {
   return failure{errc::conflict, "the lock's session was invalidated"};
 }
 
+// Empty if the key does not exist.
+result<messages::KvEntry> catalog_node::read_lock(gateway::cli::api_client::parameters query) {
+  const auto read = client_.expect<std::vector<messages::KvEntry>>(
+      "GET", gateway::cli::key_path(lock_key_), std::move(query), {}, {200, 404});
+  if (!read)
+    return read.error();
+  lock_index_ = read->index;
+  return read->value.empty() ? messages::KvEntry() : read->value.front();
+}
+
 result<bool> catalog_node::try_lock() {
-  using attempt = gateway::cli::lock_claim::attempt;
   start_timeout();
   if (auto valid = session_.empty() ? create_session() : renew_session(); !valid)
     return valid.error();
-  const auto seen =
-      claim_->look({{"index", std::to_string(std::exchange(lock_index_, 0))}, {"wait", "3s"}});
-  if (!seen)
-    return seen.error();
-  if (claim_->is_held(*seen, session_))
-    return true;
-  const auto tried = claim_->try_to_take(*seen, session_);
-  if (!tried)
-    return tried.error();
-  if (*tried != attempt::taken)
-    lock_index_ = seen->index;
-  return *tried == attempt::taken;
+  const auto lock = read_lock({{"index", std::to_string(lock_index_)}, {"wait", "3s"}});
+  if (!lock)
+    return lock.error();
+  if (!lock->session().empty())
+    return lock->session() == session_;
+  lock_index_ = 0;
+  // Taking the lock is no successful sync, so the heartbeat stays as it is.
+  const auto taken = client_.expect<bool>(
+      "PUT", gateway::cli::key_path(lock_key_),
+      {{"acquire", session_}, {"flags", std::to_string(lock_flags)}},
+      lock->value().empty() ? std::string(protocol::no_heartbeat_yet) : lock->value());
+  if (!taken)
+    return taken.error();
+  return taken->value;
 }
 
 result<void> catalog_node::renew_lock() {
   start_timeout();
   if (auto renewed = renew_session(); !renewed)
     return renewed;
-  const auto seen = claim_->look({});
-  if (!seen)
-    return seen.error();
-  if (!claim_->is_held(*seen, session_))
+  const auto lock = read_lock({});
+  if (!lock)
+    return lock.error();
+  if (lock->session() != session_)
     return failure{errc::conflict, "lost the lock"};
   return {};
+}
+
+result<void> catalog_node::heartbeat(std::chrono::nanoseconds unix_time) {
+  auto transaction = fenced_transaction();
+  auto& update = *transaction.add_ops()->mutable_kv();
+  update.set_verb("lock");
+  update.set_key(lock_key_);
+  update.set_session(session_);
+  update.set_flags(lock_flags);
+  messages::append_go_time(*update.mutable_value(), unix_time.count());
+  return commit(transaction);
 }
 
 void catalog_node::unlock() {
@@ -160,6 +186,7 @@ void catalog_node::unlock() {
   client_.mind(&despite_stop);
   if (!session_.empty() && client_.expect("PUT", "/v1/session/destroy/" + session_))
     session_.clear();
+  lock_index_ = 0;
   client_.mind(&context_);
 }
 
@@ -172,31 +199,49 @@ result<std::vector<synced_instance>> catalog_node::read() {
                : services.error();
   if (!checks)
     return checks.error();
-  std::map<std::string, std::string> statuses;
+  std::map<std::string, const boost::json::object*> readiness;
   for (const auto& check : checks->value) {
     if (text_at(check, "CheckID") == readiness_check_id(text_at(check, "ServiceID")))
-      statuses[text_at(check, "ServiceID")] = text_at(check, "Status");
+      readiness[text_at(check, "ServiceID")] = &check;
   }
   const auto& list = services->value;
   if (!list.contains("Services"))
     return failure{errc::failed, "the response does not list the node's services"};
   std::vector<synced_instance> all;
   for (const auto& each : objects_in(list, "Services")) {
-    auto& [service, status] = all.emplace_back();
+    auto& [service, status, output] = all.emplace_back();
     const auto text = boost::json::serialize(each);
     if (auto parsed = messages::from_json(text, service, {.ignore_unknown = true}); !parsed)
       return parsed.error();
     service.clear_create_index();
     service.clear_modify_index();
-    status = statuses[service.id()];
+    if (const auto* check = readiness[service.id()]) {
+      status = text_at(*check, "Status");
+      output = text_at(*check, "Output");
+    }
   }
   return all;
 }
 
 result<void> catalog_node::write(const write_batch& batch) {
+  auto transaction = fenced_transaction();
+  add_operations(batch, name_, transaction);
+  return commit(transaction);
+}
+
+messages::TxnOps catalog_node::fenced_transaction() const {
+  messages::TxnOps transaction;
+  auto& fence = *transaction.add_ops()->mutable_kv();
+  fence.set_verb("check-session");
+  fence.set_key(lock_key_);
+  fence.set_session(session_);
+  return transaction;
+}
+
+result<void> catalog_node::commit(const messages::TxnOps& transaction) {
   start_timeout();
-  const auto response = client_.expect(
-      "PUT", "/v1/txn", {}, fenced_transaction(batch, name_, session_), {200, 400, 409, 413});
+  const auto response =
+      client_.expect("PUT", "/v1/txn", {}, transaction_json(transaction), {200, 400, 409, 413});
   if (!response)
     return failure{errc::failed, response.error().detail};
   if (response->status == 200)

@@ -2,14 +2,15 @@
 // requests.
 #pragma once
 
+#include <chrono>
 #include <cstdint>
-#include <memory>
 #include <string>
 #include <vector>
 
 #include "deploy/agent/kubernetes_sync/sync_core.hpp"
 #include "gateway/cli/api_client.hpp"
-#include "gateway/cli/commands/lock_claim.hpp"
+#include "messages/kv/kv.pb.h"
+#include "messages/txn/txn.pb.h"
 
 namespace troupe::agent::kubernetes_sync {
 
@@ -22,8 +23,10 @@ class catalog_node {
 
   // Creates the node and a session if needed. False: another replica has held it for a few seconds.
   messages::result<bool> try_lock();
-  // This and write() fail with errc::conflict if the lock is lost.
+  // This, heartbeat() and write() fail with errc::conflict if the lock is lost.
   messages::result<void> renew_lock();
+  // Records a successful sync in the lock's value.
+  messages::result<void> heartbeat(std::chrono::nanoseconds unix_time);
   void unlock();
 
   messages::result<std::vector<synced_instance>> read();
@@ -35,13 +38,16 @@ class catalog_node {
   messages::result<void> ensure_node();
   messages::result<void> create_session();
   messages::result<void> renew_session();
+  messages::result<messages::KvEntry> read_lock(gateway::cli::api_client::parameters query);
+  messages::TxnOps fenced_transaction() const;
+  messages::result<void> commit(const messages::TxnOps& transaction);
 
   gateway::cli::api_client client_;
   gateway::cli::attention context_;
   std::string name_;
-  std::unique_ptr<gateway::cli::lock_claim> claim_;
-  std::string session_;  // empty: none
-  std::uint64_t lock_index_ = 0;
+  std::string lock_key_;
+  std::string session_;           // empty: none
+  std::uint64_t lock_index_ = 0;  // of the last read
 };
 
 }  // namespace troupe::agent::kubernetes_sync

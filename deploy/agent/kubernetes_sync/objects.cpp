@@ -107,13 +107,29 @@ result<bool> is_selected(const boost::json::object& annotations, const std::stri
   return invalid_annotation("sync", "neither true nor false");
 }
 
-// Kubernetes defines an absent condition as true. With publishNotReadyAddresses, only `serving`
-// follows the pod.
-bool is_endpoint_ready(const boost::json::object& conditions) {
+// Kubernetes defines an absent `ready` or `serving` as true. With publishNotReadyAddresses, only
+// `serving` follows the pod.
+endpoint_condition condition_of(const boost::json::object& conditions) {
+  if (gateway::cli::bool_at(conditions, "terminating"))
+    return endpoint_condition::terminating;
   const auto holds = [&](const char* name) {
     return !conditions.contains(name) || gateway::cli::bool_at(conditions, name);
   };
-  return holds("ready") && holds("serving");
+  return holds("ready") && holds("serving") ? endpoint_condition::ready
+                                            : endpoint_condition::not_ready;
+}
+
+std::map<std::string, std::int32_t> ports_of(const boost::json::object& owner) {
+  std::map<std::string, std::int32_t> ports;
+  for (const auto& port : objects_in(owner, "ports"))
+    ports[text_at(port, "name")] = positive_uint16(gateway::cli::number_at(port, "port"));
+  return ports;
+}
+
+// Empty if it does not fit an instance's metadata.
+std::string meta_value(const boost::json::object& object, std::string_view name) {
+  const auto text = text_at(object, name);
+  return text.size() > messages::limits::meta_value_bytes_max ? "" : text;
 }
 
 }  // namespace
@@ -148,7 +164,12 @@ result<std::optional<service_template>> parse_service(const boost::json::object&
   made.shared.add_tags("k8s");
   made.shared.mutable_weights()->set_passing(1);
   made.shared.mutable_weights()->set_warning(1);
-  const auto ports = objects_in(object_at(service, "spec"), "ports");
+  if (!selection.region.empty())
+    made.shared.mutable_locality()->set_region(selection.region);
+  const auto spec = object_at(service, "spec");
+  const auto families = gateway::cli::strings_in(spec, "ipFamilies");
+  made.prefers_ipv6 = !families.empty() && families.front() == "IPv6";
+  const auto ports = objects_in(spec, "ports");
   if (!ports.empty())
     made.port_name = text_at(ports.front(), "name");
   for (const auto& each : annotations) {
@@ -181,27 +202,43 @@ endpoint_slice parse_slice(const boost::json::object& slice) {
                  text_at(object_at(metadata, "labels"), "kubernetes.io/service-name");
   if (const auto type = text_at(slice, "addressType"); type != "IPv4" && type != "IPv6")
     return made;
-  std::map<std::string, std::int32_t> ports;
-  for (const auto& port : objects_in(slice, "ports"))
-    ports[text_at(port, "name")] = positive_uint16(gateway::cli::number_at(port, "port"));
+  const auto ports = ports_of(slice);
   for (const auto& each : objects_in(slice, "endpoints")) {
     // Further addresses are those of the same endpoint.
     const auto addresses = gateway::cli::strings_in(each, "addresses");
     if (addresses.empty())
       continue;
-    auto& endpoint = made.endpoints[addresses.front()];
-    if (endpoint.is_ready)
-      continue;
-    endpoint = {.is_ready = is_endpoint_ready(object_at(each, "conditions")),
-                .ports = ports,
-                .meta = {{pod_meta, text_at(object_at(each, "targetRef"), "name")},
-                         {node_meta, text_at(each, "nodeName")},
-                         {zone_meta, text_at(each, "zone")}}};
-    std::erase_if(endpoint.meta, [](const auto& pair) {
-      return pair.second.empty() || pair.second.size() > messages::limits::meta_value_bytes_max;
-    });
+    const slice_endpoint endpoint{.condition = condition_of(object_at(each, "conditions")),
+                                  .ports = ports,
+                                  .pod = meta_value(object_at(each, "targetRef"), "name"),
+                                  .node = meta_value(each, "nodeName"),
+                                  .zone = meta_value(each, "zone")};
+    auto& known = made.endpoints.try_emplace(addresses.front(), endpoint).first->second;
+    if (known.condition < endpoint.condition)
+      known = endpoint;
   }
   return made;
+}
+
+endpoint_slice parse_external_name(const boost::json::object& service) {
+  const auto spec = object_at(service, "spec");
+  auto host = text_at(spec, "externalName");
+  if (host.ends_with('.'))
+    host.pop_back();
+  if (text_at(spec, "type") != "ExternalName" || host.empty())
+    return {};
+  return {object_key(service), {{host, {endpoint_condition::ready, ports_of(spec)}}}};
+}
+
+void add_origin(const slice_endpoint& endpoint, messages::NodeService& to) {
+  for (const auto& [key, value] : {std::pair{pod_meta, endpoint.pod},
+                                   {node_meta, endpoint.node},
+                                   {zone_meta, endpoint.zone}}) {
+    if (!value.empty())
+      (*to.mutable_meta())[key] = value;
+  }
+  if (!endpoint.zone.empty())
+    to.mutable_locality()->set_zone(endpoint.zone);
 }
 
 }  // namespace troupe::agent::kubernetes_sync

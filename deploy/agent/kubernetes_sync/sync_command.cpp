@@ -1,6 +1,7 @@
 // The flags and startup of `troupe sync kubernetes`.
 #include <csignal>
 
+#include "actors/mesh_proxy/settings_core.hpp"
 #include "actors/runtime/crash/crash_handler.hpp"
 #include "actors/telemetry/log_watch.hpp"
 #include "deploy/agent/commands/commands.hpp"
@@ -27,6 +28,7 @@ struct sync_flags {
   std::string node = "kubernetes-sync";
   std::string kubeconfig;
   std::string account_dir;
+  std::string metrics_address;
   log_options log;
 
   void declare(messages::go_flags& flags) {
@@ -51,6 +53,9 @@ struct sync_flags {
              "Prefix for service names that no annotation sets.")
         .add("add-k8s-namespace-suffix", &selection.adds_namespace_suffix,
              "Append a hyphen and the namespace to service names that no annotation sets.")
+        .add("region", &selection.region,
+             "Region of the instances' locality. Their zone is their pod's.")
+        .add("metrics-addr", &metrics_address, "host:port to serve /metrics, /live and /ready on.")
         .add("repair-interval", &options.repair_interval,
              "How often to read the instances back and repair them.")
         .add("watch-timeout", &options.feed.watch_timeout,
@@ -80,6 +85,8 @@ struct sync_flags {
       if (time < 1s || time > 1h)
         return "-repair-interval and -watch-timeout must be between 1s and 1h.";
     }
+    if (!metrics_address.empty() && !actors::mesh_proxy::parse_socket_address(metrics_address))
+      return "-metrics-addr must be host:port with a port from 1 to 65535.";
     return actors::log_level_of(log.level)
                ? ""
                : "-log-level must be trace, debug, info, warn or error.";
@@ -100,20 +107,20 @@ int run_sync_command(gateway::cli::command_context& ctx) {
   // Before the log's thread, which inherits the mask.
   const gateway::cli::caught_signals signals{SIGINT, SIGTERM};
   std::signal(SIGPIPE, SIG_IGN);
-  auto& options = given.options;
-  options.stop_descriptor = signals.descriptor();
-  options.feed.is_canceled = [&signals] {
+  cloud_join::cloud_entry source;
+  source.pairs = {{"kubeconfig", given.kubeconfig}, {"service_account_dir", given.account_dir}};
+  access_cache credentials(std::move(source), [&signals] {
     return gateway::cli::attention{{signals.descriptor()}}.is_called();
-  };
-  options.feed.credentials.pairs = {{"kubeconfig", given.kubeconfig},
-                                    {"service_account_dir", given.account_dir}};
-  cloud_join::api_session session(options.feed.is_canceled);
-  if (const auto access = find_cluster_access(options.feed.credentials, session); !access)
-    return wrong_usage(ctx, session.printable(access.error().detail));
+  });
+  if (const auto access = credentials.get(); !access)
+    return wrong_usage(ctx, access.error().detail);
   if (const auto ready = set_up_log(given.log); !ready)
     return wrong_usage(ctx, ready.error().detail);
   catalog_node node(ctx.client, given.node, signals.descriptor());
-  run_sync_loop(options, node);
+  sync_status status;
+  if (const auto address = actors::mesh_proxy::parse_socket_address(given.metrics_address))
+    status.serve(*address);
+  run_sync_loop({given.options, credentials, node, status, signals.descriptor()});
   return 0;
 }
 

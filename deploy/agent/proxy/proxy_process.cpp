@@ -195,7 +195,7 @@ void proxy_process::serve_status(const std::optional<mesh::socket_address>& addr
   if (!address)
     status_.reset();
   else if (!status_ || status_->address() != *address)
-    status_.emplace(data_, *address,
+    status_.emplace(data_, *address, "proxy",
                     [this] { return sidecar_ ? sidecar_->problem() : "no configuration yet"; });
 }
 

@@ -9,6 +9,7 @@
 #include "actors/problems/cluster_rules.hpp"
 #include "actors/problems/lost_services.hpp"
 #include "actors/problems/problem_list.hpp"
+#include "actors/problems/sync_rules.hpp"
 
 namespace troupe::actors::problems {
 namespace {
@@ -136,7 +137,9 @@ std::string status_of(std::string_view instances) {
   failing_checks failing{.nodes = {}, .instance_counts = {{"web", instances.size()}}};
   for (const char each : instances) {
     const auto name = std::to_string(failing.nodes.size());
-    const failing_check check{.is_starting = each == 's' || each == 'u', .has_run = each != 'u'};
+    const failing_check check{.is_starting = each == 's' || each == 'u' || each == 'p',
+                              .has_run = each != 'u',
+                              .is_of_pod = each == 'p' || each == 'P'};
     if (each != 'h')
       failing.nodes[name] = {name, {}, {{"1", {"web", {check}}}}};
     if (each == 'm')
@@ -152,6 +155,37 @@ TEST(problem_rules, severity_follows_the_lost_capacity) {
   for (const auto* instances : {"hhhhhhhhhhhhhhhhhhhf", "hf", "hsss", "hmmf", "u", "m"})
     EXPECT_EQ(status_of(instances), warning) << instances;
   EXPECT_EQ(status_of("hm"), "ok");
+}
+
+// p: a new pod; P: one that has failed, or is past its grace.
+TEST(problem_rules, a_new_pod_is_no_problem_beside_a_healthy_one) {
+  EXPECT_EQ(status_of("hppp"), "ok");
+  EXPECT_EQ(status_of("hhP"), warning);
+  EXPECT_EQ(status_of("pp"), critical);
+}
+
+TEST(problem_rules, a_sync_stalls_unless_its_heartbeat_changes_or_there_is_no_leader) {
+  sync_heartbeats syncs;
+  std::vector<sync_lock> locks{{"k", "2027-01-03T12:00:00Z", true, true}};
+  const auto stalled_at = [&](std::chrono::seconds time, bool has_leader = true) {
+    return brief(syncs.update(locks, has_leader, at(time)));
+  };
+  for (const auto time : {0s, 30s, 60s})
+    EXPECT_THAT(stalled_at(time, false), IsEmpty());
+  EXPECT_THAT(stalled_at(99s), IsEmpty());
+  EXPECT_THAT(stalled_at(100s), ElementsAre("critical kubernetes_sync//k"));
+  EXPECT_THAT(stalled_at(101s, false), ElementsAre("critical kubernetes_sync//k"));
+  locks[0].heartbeat = "2027-01-03T12:01:42Z";
+  EXPECT_THAT(stalled_at(102s), IsEmpty());
+}
+
+TEST(problem_rules, a_sync_without_heartbeats_lives_while_it_holds_its_lock) {
+  sync_heartbeats syncs;
+  for (const auto time : {0s, 100s})
+    EXPECT_THAT(syncs.update({{"k", "", true}}, true, at(time)), IsEmpty());
+  EXPECT_THAT(syncs.update({{"k", "", false}}, true, at(139s)), IsEmpty());
+  EXPECT_THAT(brief(syncs.update({{"k", "", false}}, true, at(140s))),
+              ElementsAre("warning kubernetes_sync//k"));
 }
 
 TEST(problem_rules, traffic_is_critical_if_most_of_it_fails_without_a_denial) {

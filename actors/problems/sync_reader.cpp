@@ -1,0 +1,45 @@
+#include "actors/problems/sync_reader.hpp"
+
+#include "messages/catalog/kubernetes_sync.hpp"
+#include "storage/catalog/tables.hpp"
+#include "storage/kv/tables.hpp"
+
+namespace troupe::actors::problems {
+
+namespace {
+
+using storage::service_table;
+
+// This runs every second, and others may write under the prefix too.
+constexpr int sync_keys_read_max = 1000;
+
+// Empty: the key is no lock.
+std::string node_of_lock(std::string_view key) {
+  key.remove_prefix(m::kubernetes_sync::lock_key_prefix.size());
+  if (!key.ends_with(m::kubernetes_sync::lock_key_suffix))
+    return {};
+  key.remove_suffix(m::kubernetes_sync::lock_key_suffix.size());
+  return std::string(key);
+}
+
+}  // namespace
+
+std::vector<sync_lock> read_sync_locks(const storage::read_transaction& txn) {
+  std::vector<sync_lock> locks;
+  const std::string prefix(m::kubernetes_sync::lock_key_prefix);
+  auto rows = txn.scan<storage::kv_table>(prefix);
+  for (int count = 0; count < sync_keys_read_max && rows.next(); ++count) {
+    const auto node = node_of_lock(rows.key());
+    if (node.empty() || !txn.contains<storage::node_table>(storage::node_table::key(node)))
+      continue;
+    const auto entry = rows.value();
+    locks.push_back(
+        {.node = node,
+         .heartbeat = entry.value().substr(0, text_bytes_max),
+         .is_held = !entry.session().empty(),
+         .has_instances = txn.scan<service_table>(service_table::of_node(node)).next()});
+  }
+  return locks;
+}
+
+}  // namespace troupe::actors::problems
