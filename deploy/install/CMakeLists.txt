@@ -6,6 +6,7 @@ install(FILES completion/troupe.bash DESTINATION ${CMAKE_INSTALL_DATADIR}/bash-c
 install(FILES completion/troupe.zsh DESTINATION ${CMAKE_INSTALL_DATADIR}/zsh/site-functions RENAME _troupe)
 install(FILES completion/troupe.fish DESTINATION ${CMAKE_INSTALL_DATADIR}/fish/vendor_completions.d)
 install(FILES sysusers.conf DESTINATION lib/sysusers.d RENAME troupe.conf)
+install(FILES script-checks.conf DESTINATION ${CMAKE_INSTALL_DATADIR}/troupe)
 install(FILES copyright DESTINATION ${CMAKE_INSTALL_DATADIR}/doc/troupe)
 install(DIRECTORY ../docs/ DESTINATION ${CMAKE_INSTALL_DATADIR}/doc/troupe/manual)
 

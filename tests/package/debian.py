@@ -9,6 +9,7 @@ import subprocess
 from support.agent import wait_for
 
 BOOT_SECONDS = 60
+TOOLS = "systemd,iputils-ping,procps"  # the last two for script checks
 # Known to apt and downloaded, not installed: no test waits for a mirror.
 DOWNLOAD = 'APT_CONFIG="$MMDEBSTRAP_APT_CONFIG" apt-get -qq --yes --install-recommends --download-only install {package}'
 
@@ -34,7 +35,7 @@ def prepare(folder, package):
     needs = subprocess.run(["dpkg-deb", "--field", package, "Depends"], check=True, stdout=subprocess.PIPE, text=True).stdout
     # The package links the host's libraries.
     release = platform.freedesktop_os_release()["VERSION_CODENAME"]
-    needs = f"{release}: {needs}"
+    needs = f"{release} with {TOOLS}: {needs}"
     root, stamp = folder / "root", folder / "needs"
     if stamp.is_file() and stamp.read_text() == needs:
         return root
@@ -42,7 +43,7 @@ def prepare(folder, package):
     folder.mkdir(parents=True)
     download = DOWNLOAD.format(package=shlex.quote(str(package)))
     # This resolves the package's Depends, so a failure must not become a skip.
-    subprocess.run(["mmdebstrap", "--quiet", "--variant=minbase", "--include=systemd", "--skip=cleanup/apt",
+    subprocess.run(["mmdebstrap", "--quiet", "--variant=minbase", f"--include={TOOLS}", "--skip=cleanup/apt",
                     "--dpkgopt=path-exclude=/usr/share/locale/*", f"--customize-hook={download}",
                     release, str(root)], check=True)
     stamp.write_text(needs)
