@@ -1,4 +1,4 @@
-"""Damaged files, diverged states and foreign clusters, and the runbook's page on lost disks."""
+"""Damaged files, diverged states and foreign clusters, and the recovery guide on lost disks."""
 
 import os
 import random
@@ -31,7 +31,7 @@ SEED = int(os.environ.get("DAMAGE_SEED", "1"))
 
 
 def follow(heading, server, cwd, block=0):
-    text = runbook.blocks("runbook/lost-disk.md", heading)[block]
+    text = runbook.blocks("recovery.md", heading)[block]
     return runbook.run(text, {"/var/lib/troupe": server.data_dir}, {"CONSUL_HTTP_ADDR": f"127.0.0.1:{server.port}"}, cwd)
 
 
@@ -129,7 +129,7 @@ def test_the_only_server_is_salvaged_and_restored(agents, tmp_path):
     assert command(server, "data-dir", "export", str(server.data_dir), str(tmp_path / "whole.snap")).returncode == 1
     assert "later writes may be lost" in follow("The only server", server, tmp_path)
     shutil.rmtree(server.data_dir)
-    server.command += runbook.agent_flags("runbook/lost-disk.md", "Every server", tmp_path)
+    server.command += runbook.agent_flags("recovery.md", "Every server", tmp_path)
     server.start()
     assert read_keys(server) == keys
 

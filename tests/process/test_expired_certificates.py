@@ -1,4 +1,4 @@
-"""The runbook "Expired certificates", executed. Agents first run with a clock in the past, then with the true one."""
+"""The recovery guide on expired certificates, executed. Agents first run with a clock in the past, then with the true one."""
 
 import os
 import shutil
@@ -15,7 +15,7 @@ RESTART = "systemctl restart troupe"
 
 
 def blocks(heading):
-    return runbook.blocks("runbook/expired-certificates.md", heading)
+    return runbook.blocks("recovery.md", heading)
 
 
 def enroll_again(dc, name, agent, block, printed):
@@ -48,7 +48,7 @@ def test_a_cluster_that_was_off_for_a_year(agents, tmp_path):
     create, use = blocks("A node that is locked out")
     enroll_again(dc, "client", client, use, runbook.run(create, environment=dc.environment()))
     wait_for(lambda: dc.get(client, "/v1/kv/kept?raw").text == "yes", 60, what="a read through the client")
-    [diagnose] = blocks("Check")
+    [diagnose] = blocks("Check the dates")
     assert "notAfter=" in runbook.run(diagnose, {"/var/lib/troupe": client.data_dir, "8500": client.port}, dc.environment(client))
 
 

@@ -182,7 +182,7 @@ def test_the_status_names_the_way_out_of_a_file_backup_of_running_servers(agents
         server.start(wait=False)
     best = three.servers[problem(three.servers["s1"], "incomplete_logs")["Subject"]]
     best.stop()
-    follow("runbook/quorum-loss.md", "Recover one server", best, tmp_path)
+    follow("recovery.md", "Recover one server", best, tmp_path)
     best.start()
     for server in three.servers.values():
         wait_for_keys(server, keys)

@@ -9,7 +9,7 @@ from support.agent import wait_for
 from support.sites import site, wan_address
 from support.ui import UI_FLAG
 
-RUNBOOK = pathlib.Path(__file__).resolve().parents[2] / "deploy/docs/runbook/quorum-loss.md"
+RUNBOOK = pathlib.Path(__file__).resolve().parents[2] / "deploy/docs/recovery.md"
 TOKEN = "5ec2e7"
 AS_ROOT = {"X-Consul-Token": TOKEN}
 

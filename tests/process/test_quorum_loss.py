@@ -1,4 +1,4 @@
-"""The runbook's pages on quorum loss and lost tokens, and snapshots without a leader."""
+"""The recovery guide on quorum loss and lost tokens, and snapshots without a leader."""
 
 import json
 import re
@@ -55,20 +55,20 @@ def test_one_crashed_survivor_is_inspected_exported_and_recovered(agents, tmp_pa
     assert not (tmp_path / "stale.snap").exists()
 
     before = files_of(survivor)
-    reports = [follow("runbook/quorum-loss.md", "Choose the survivor", server, tmp_path) for server in (survivor, ahead)]
+    reports = [follow("recovery.md", "Choose the survivor", server, tmp_path) for server in (survivor, ahead)]
     ends = [[int(re.search(rf"Last {what}: +(\d+)", report)[1]) for what in ("term", "index")] for report in reports]
     assert ends[0] < ends[1]
     assert identity in reports[0] and "Complete:       yes" in reports[0] and node_id(ahead) in reports[0]
-    follow("runbook/quorum-loss.md", "Save its data", survivor, tmp_path)
+    follow("recovery.md", "Save its data", survivor, tmp_path)
     slip = command(survivor, "data-dir", "export", str(survivor.data_dir), str(survivor.data_dir / "cluster-id"))
     assert slip.returncode == 1 and "inside the data directory" in slip.stderr
     assert files_of(survivor) == before
     assert [path.name for path in tmp_path.iterdir()] == ["survivor.snap"]
     assert restored(agents, tmp_path / "survivor.snap") == keys
 
-    follow("runbook/quorum-loss.md", "Recover one server", survivor, tmp_path)
+    follow("recovery.md", "Recover one server", survivor, tmp_path)
     survivor.start()
-    assert re.search(r"^s2 .* leader", follow("runbook/quorum-loss.md", "Recover one server", survivor, tmp_path, block=1), re.M)
+    assert re.search(r"^s2 .* leader", follow("recovery.md", "Recover one server", survivor, tmp_path, block=1), re.M)
     assert read_keys(survivor) == keys and cluster_id(survivor) == identity
     keys |= write_keys(three.client, ["after"])
 
@@ -98,7 +98,7 @@ def test_peers_json_keeps_the_longest_log_of_two_survivors(agents, tmp_path):
         "8300": three.ports["server"],
     }
     for server in (behind, ahead):
-        follow("runbook/quorum-loss.md", "Recover with peers.json", server, tmp_path, more=examples)
+        follow("recovery.md", "Recover with peers.json", server, tmp_path, more=examples)
         server.start(wait=False)
     for server in (behind, ahead):
         wait_for_keys(server, keys)
@@ -192,7 +192,7 @@ def test_a_mistyped_directory_is_named_and_not_created(agents, tmp_path, words):
 def test_lost_tokens_are_replaced(agents, tmp_path):
     server = agents(config={"acl": {"enabled": True, "default_policy": "deny"}})
     wait_for(lambda: command(server, "acl", "bootstrap").returncode == 0, what="the first token")
-    page, heading = "runbook/lost-tokens.md", "No management token is left"
+    page, heading = "recovery.md", "No management token is left"
     assert str(server.ports["server"]) in follow(page, heading, server, tmp_path)
     token = re.search(r"^SecretID: +(\S+)", follow(page, heading, server, tmp_path, block=1), re.M)[1]
     as_manager = {"troupe acl": f"CONSUL_HTTP_TOKEN={token} troupe acl", "web-1": "n1"}

@@ -1,4 +1,4 @@
-"""The commands of deploy/docs/runbook/lost-primary.md, against a primary that loses all of its data."""
+"""The recovery guide's commands for a primary that loses all of its data."""
 
 import pytest
 
@@ -47,7 +47,7 @@ class Federation:
 
     def step(self, heading, number=0, at=None, check=True):
         return runbook.run(
-            runbook.blocks("runbook/lost-primary.md", heading)[number],
+            runbook.blocks("recovery.md", heading)[number],
             replace={"10.1.0.1:8302": wan_address(self.secondary), "REPLICATION_SECRET": REPLICATION},
             environment={"CONSUL_HTTP_ADDR": f"127.0.0.1:{(at or self.primary).port}", "CONSUL_HTTP_TOKEN": ROOT},
             cwd=self.directory,
@@ -75,7 +75,7 @@ class Federation:
 
     def verify(self, *names):
         wait_for_state(self.secondary, "ok")
-        self.step("Verify")
+        self.step("Verify replication")
         self.write("resumed")
         wait_for(lambda: self.holds(*names, "resumed"), seconds=20, what="a new write")
         wait_for(lambda: trust_domain(self.secondary) == trust_domain(self.primary), what="one trust domain")
@@ -95,14 +95,14 @@ def test_with_a_snapshot(federation):
     assert run(federation.primary, "snapshot save", str(federation.directory / "dc1.snap")).returncode == 0
     federation.write("newer")
     wait_for(lambda: federation.holds("newer", "old"), what="a write after the snapshot")
-    federation.lose_and_rebuild(*runbook.agent_flags("runbook/lost-primary.md", "Start new servers", federation.directory))
+    federation.lose_and_rebuild(*runbook.agent_flags("recovery.md", "Start new servers", federation.directory))
 
     federation.wait_for_removals(acl=0, ca=0, config=1, kv=1)
-    refusal = federation.step("With a snapshot", check=False)
+    refusal = federation.step("Resume with a snapshot", check=False)
     assert 'kv config/: resuming removes 1 item from dc2\n    key "config/newer"\n' in refusal and "service-resolver/newer" in refusal
     federation.step("Copy the replicas back")
     federation.wait_for_removals(acl=0, ca=0, config=0, kv=0)
-    federation.step("With a snapshot")
+    federation.step("Resume with a snapshot")
     federation.verify("newer", "old")
     assert trust_domain(federation.secondary) == domain
     assert ask(federation.secondary, "GET", "/v1/acl/token/self", federation.user["SecretID"]).status == 200
@@ -115,15 +115,15 @@ def test_without_a_snapshot(federation):
     secondary.kill()
     secondary.start()
     wait_for_state(secondary, "stopped")
-    assert "global-management" in federation.step("Without a snapshot")
-    federation.step("Without a snapshot", 1)
+    assert "global-management" in federation.step("Resume without a snapshot")
+    federation.step("Resume without a snapshot", 1)
     federation.wait_for_removals(acl=3, ca=1, config=1, kv=1)
     assert f"token {federation.user['AccessorID']}" in replicators(secondary)["acl"]["PendingRemovalNames"]
     assert federation.holds("old") and trust_domain(secondary) == domain
     assert ask(secondary, "GET", "/v1/acl/token/self", federation.user["SecretID"]).status == 200
 
     federation.step("Copy the replicas back")
-    assert "resuming changes the trust domain" in federation.step("Without a snapshot", 2)
+    assert "resuming changes the trust domain" in federation.step("Resume without a snapshot", 2)
     federation.verify("old")
     assert has_logged(secondary, f"the trust domain changed from {domain}")
     assert ask(secondary, "GET", "/v1/acl/token/self", federation.user["SecretID"]).status == 403

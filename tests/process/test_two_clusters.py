@@ -84,7 +84,7 @@ def test_a_recovered_copy_takes_nothing_even_in_a_later_outage(agents, tmp_path)
     # A real recovery still takes the others along.
     for server in servers:
         server.kill()
-    follow("runbook/quorum-loss.md", "Recover one server", source, tmp_path)
+    follow("recovery.md", "Recover one server", source, tmp_path)
     source.start()
     returning = next(server for server in servers if server is not source)
     returning.start(wait=False)
@@ -122,9 +122,9 @@ def test_a_copy_from_before_a_real_recovery_takes_no_data(agents, tmp_path):
     for server in lost:
         server.stop()
     for server in lost:
-        follow("runbook/quorum-loss.md", "Reuse a server of another cluster", server, tmp_path)
+        follow("recovery.md", "Reuse a server of another cluster", server, tmp_path)
         server.start(wait=False)
-    follow("runbook/quorum-loss.md", "Recover one server", survivor, tmp_path)
+    follow("recovery.md", "Recover one server", survivor, tmp_path)
     survivor.start()
     wait_until_healthy(survivor)
     keys = write_keys(survivor, range(20))
@@ -149,7 +149,7 @@ def test_the_operator_chooses_between_a_recovered_server_and_a_returning_majorit
     keys = {"majority": common | write_keys(three.client, ["majority"])}
     for server in majority:
         server.kill()
-    follow("runbook/quorum-loss.md", "Recover one server", recovered, tmp_path)
+    follow("recovery.md", "Recover one server", recovered, tmp_path)
     recovered.start()
     keys["recovered"] = common | write_keys(three.client, ["recovered"])
 
