@@ -1,5 +1,5 @@
 # Two federated datacenters, each with a server and a client agent. There are no ACLs and no TLS, so the ports are
-# published on 127.0.0.1 only. See deploy/docs/containers.md.
+# published on 127.0.0.1 only. See deploy/docs/install.md.
 name: troupe
 
 x-agent: &agent

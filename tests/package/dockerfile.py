@@ -13,7 +13,7 @@ ROOT = pathlib.Path(__file__).resolve().parents[2]
 
 def build_images(home):
     """Runs the `docker build` commands of the manual. Returns an archive of each image, in `home`."""
-    lines = (ROOT / "deploy/docs/containers.md").read_text().splitlines()
+    lines = (ROOT / "deploy/docs/install.md").read_text().splitlines()
     builds = [shlex.split(line)[2:] for line in lines if line.startswith("    docker build ")]
     # /tmp may be too small: vfs copies the whole root for each instruction.
     storage = pathlib.Path(tempfile.mkdtemp(prefix="troupe-buildah-", dir="/var/tmp"))

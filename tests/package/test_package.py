@@ -11,7 +11,7 @@ ROOT = pathlib.Path(__file__).resolve().parents[2]
 
 def installation():
     """The manual's command."""
-    return re.search(r"^    (apt install .*troupe.*)$", (ROOT / "deploy/docs/getting-started.md").read_text(), re.M).group(1)
+    return re.search(r"^    (apt install .*troupe.*)$", (ROOT / "deploy/docs/install.md").read_text(), re.M).group(1)
 
 
 def succeeds(machine, command, **more):
@@ -27,7 +27,7 @@ def test_every_linked_library_has_a_notice(package, tmp_path):
 
 def test_the_gossip_simulator_runs_as_the_manual_says(package, tmp_path):
     run("dpkg-deb", "--extract", package, tmp_path)
-    program, *arguments = re.search(r"`(troupe-gossip-scale .*?)`", (ROOT / "deploy/docs/gossip.md").read_text())[1].split()
+    program, *arguments = re.search(r"`(troupe-gossip-scale .*?)`", (ROOT / "deploy/docs/agent.md").read_text())[1].split()
     assert "gossip_lan {" in run(tmp_path / "usr/bin" / program, *arguments, "-members=8", "-crashes=2", "-loss=0")
 
 

@@ -96,4 +96,4 @@ def test_without_apt_the_build_says_what_to_do(tmp_path):
         return done.stderr
 
     assert "no apt" in attempt() and "SKIP_PACKAGES=1" in attempt()
-    assert attempt(SKIP_PACKAGES="1") == "cmake is not installed: see deploy/docs/building.md\n"
+    assert attempt(SKIP_PACKAGES="1") == "cmake is not installed: see deploy/docs/reference/building.md\n"

@@ -7,7 +7,7 @@ from faults.reader import ROOT, commands, sections
 
 
 def test_commands_that_other_tests_run_are_on_their_pages():
-    assert_not_run("getting-started.md", "    apt install ./troupe_")  # tests/package
+    assert_not_run("install.md", "    apt install ./troupe_")  # tests/package
     assert_not_run(ROOT / "README.md", "    deploy/run")  # tests/package
     assert_not_run(ROOT / "README.md", "    tests/run")
 
