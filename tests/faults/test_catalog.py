@@ -7,7 +7,7 @@ import pytest
 
 from support.agent import wait_for
 
-# The guarantees of deploy/docs/production.md.
+# The guarantees of deploy/docs/production.md#guarantees.
 SOON_S = 3
 HUNG_LEADER_S = 5
 

@@ -134,7 +134,7 @@ def test_a_rebuilt_source_cannot_push_its_emptiness(agents):
     rebuild(source)
     wait_for(lambda: run(source, "join", "-wan", wan_address(destination)).returncode == 0, what="the join")
     wait_for(lambda: replicators(source)["kv"].get("PendingRemovals") == 1, seconds=40, what="the stop")
-    [resume] = runbook.blocks("replication.md", "A rebuilt source")
+    [resume] = runbook.blocks("multi-datacenter.md", "A rebuilt source")
     refused = run(source, resume.removeprefix("troupe "))
     assert refused.returncode == 1 and "-force" in refused.stderr
     assert keys(destination, "config/") == ["config/a"]

@@ -4,8 +4,8 @@ import re
 
 import pytest
 
-from faults.manual.steps import MESH_CLUSTER, PLAIN_CLUSTER, assert_not_run, assert_secured
-from faults.reader import DOCS, sections
+from faults.manual.steps import MESH_CLUSTER, PLAIN_CLUSTER, assert_not_run, assert_secured, start_secured_cluster
+from faults.reader import sections
 from support import runbook
 
 BY_SECURE, BY_FILES, PLAIN_FEDERATION = (
@@ -13,41 +13,52 @@ BY_SECURE, BY_FILES, PLAIN_FEDERATION = (
     "Federate with your own certificates",
     "Federate without TLS and ACLs",
 )
+LOOKUPS = ("Query another datacenter", "Look up all datacenters", "Service failover")
+REPLICATION = "Replication status"
 
 
 def test_commands_that_other_tests_run_are_on_their_pages():
-    assert_not_run("gossip.md", "`troupe join ")  # tests/gossip
-    assert_not_run("gossip.md", "`troupe force-leave ")
+    assert_not_run("agent.md", "`troupe join ")  # tests/gossip
+    assert_not_run("agent.md", "`troupe force-leave ")
+    assert_not_run("agent.md", "`troupe-gossip-scale ")  # tests/package
     assert_not_run("migration.md", "    troupe migrate save")  # tests/under_consul
 
 
 def test_secure_and_the_commands_of_operators(reader):
-    reader.follow("secure.md", "The first server")
-    reader.type("systemctl start troupe\nexport CONSUL_HTTP_TOKEN=MANAGEMENT_TOKEN\ntroupe catalog services  # => consul")
-    reader.follow("secure.md", skip=["The first server"])
-    for address in ("10.0.0.4", "10.1.0.1"):
-        reader.type("systemctl start troupe", address)
-    reader.type("troupe members  # => 10.0.0.4\ntroupe catalog datacenters  # => dc2")
-    for page in ("node-identity", "replication", "unresponsive-nodes", "cluster-identity", "crashes"):
-        reader.follow(f"{page}.md")
+    start_secured_cluster(reader)
+    reader.follow("production.md", "Join tokens")
+    reader.type("troupe operator replication status")
+    reader.type("export CONSUL_HTTP_TOKEN=MANAGEMENT_TOKEN", "10.1.0.1")
+    reader.follow("multi-datacenter.md", REPLICATION)
+
+
+def test_the_configuration_of_an_agent(reader):
+    reader.type("systemctl start troupe")
+    reader.follow("agent.md", skip=["Join a cluster", "Gossip encryption"])
+
+
+def test_joining_by_hand(reader):
+    reader.type("troupe agent -server -bootstrap-expect 1 -data-dir /var/lib/troupe -bind 10.0.0.1 &\ntroupe members  # => alive")
+    reader.follow("agent.md", "Join a cluster")
 
 
 def test_gossip(reader):
-    reader.follow("gossip.md")
-    [remote_exec] = runbook.blocks("gossip.md", "Remote execution")
+    reader.follow("agent.md", "Gossip encryption", "Members")
+    reader.follow("reference/agent.md")
+    [remote_exec] = runbook.blocks("reference/agent.md", "Remote execution")
     reader.type(remote_exec)
 
 
 def test_two_datacenters_without_tls_and_acls(reader):
     reader.follow("production.md", PLAIN_CLUSTER, "Manage servers")
     reader.type("troupe timeline -since=2h  # => host-10-0-0-1: voter", "10.0.0.9")
-    reader.follow("multi-datacenter.md", skip=[BY_SECURE, BY_FILES])
+    reader.follow("multi-datacenter.md", PLAIN_FEDERATION, *LOOKUPS)
     reader.type("dig @127.0.0.1 -p 8600 +short billing.service.dc2.consul  # => 10.1.0.1", "10.0.0.9")
 
 
 @pytest.mark.safety
 def test_two_datacenters_with_certificate_files(reader):
-    reader.follow("multi-datacenter.md", skip=[BY_SECURE, PLAIN_FEDERATION])
+    reader.follow("multi-datacenter.md", BY_FILES, *LOOKUPS, REPLICATION)
     [replication] = runbook.blocks("acls.md", "Multiple datacenters")
     reader.type(f'{replication.strip()}  # => "Running": true', "10.1.0.1")
     assert_secured(reader.host("10.1.0.1"))
@@ -75,9 +86,9 @@ def test_secure_federation_then_the_mesh_then_quorum_loss(reader):
     for lost in ("10.0.0.1", "10.0.0.2"):
         reader.host(lost).power_off()
     [inspect], [export], [recover, verify] = (
-        runbook.blocks("runbook/quorum-loss.md", heading) for heading in ("Choose the survivor", "Save its data", "Recover one server")
+        runbook.blocks("recovery.md", heading) for heading in ("Choose the survivor", "Save its data", "Recover one server")
     )
-    stop, start, new_token = re.findall(r"`(systemctl .*?|troupe secure token.*?)`", (DOCS / "runbook/quorum-loss.md").read_text())
+    stop, start, new_token = re.findall(r"`(systemctl .*?|troupe secure token.*?)`", runbook.section("recovery.md", "Quorum loss"))
     reader.type(f"{stop}\n{inspect}{export}{recover}{start}\n{verify.strip()}  # => leader\n{new_token}", survivor)
     _, join_server = sections("production.md")["Add servers and clients"][0]
     for replacement in ("10.0.0.4", "10.0.0.5"):
