@@ -12,7 +12,7 @@ import pytest
 from support.agent import wait_for
 from support.limits import counting, observed_agent, reached
 
-PAGE = pathlib.Path(__file__).resolve().parents[2] / "deploy/docs/limits.md"
+PAGE = pathlib.Path(__file__).resolve().parents[2] / "deploy/docs/reference/limits.md"
 
 
 @pytest.fixture(scope="module")

@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Compares deploy/docs/limits.md with the source: the values, the metric's labels, and that no bound is missing or unused."""
+"""Compares the two pages of limits with the source: the values, the metric's labels, and that no bound is missing or unused."""
 
 import pathlib
 import re
@@ -8,7 +8,8 @@ import sys
 from report import report
 
 ROOT = pathlib.Path(__file__).resolve().parents[2]
-PAGE = "deploy/docs/limits.md"
+PAGE = "deploy/docs/reference/limits.md"  # what a user can reach, and every label
+DEVELOPERS_PAGE = "messages/limits/README.md"  # the other bounds
 SHARED = "messages/limits"  # limits.hpp and the headers in limits/
 UNITS = {"KiB": 1 << 10, "MiB": 1 << 20, "GiB": 1 << 30, "ms": 0.001, "s": 1, "min": 60, "h": 3600}
 
@@ -44,7 +45,31 @@ SETTING_OF = {
     "rpc_hold_timeout": "rpc_hold_timeout",
     "txn_request_bytes_max": "txn_max_req_len",
 }
-# Shared bounds that the page leaves out: batch sizes, caches and backoffs, which refuse nothing, and sanity checks of
+# The manual names no constants. By the start of its row: those whose values follow the values of the row's labels.
+UNCOUNTED = {
+    "Wait of a blocking query": "max_query_time",
+    "Wait under [overload]": "admission_overload_wait_max",
+    "Canceled requests": "http2_resets_per_second_max",
+    "Headers with the URL": "http2_header_bytes_max",
+    "`-max-bytes` of a tracked prefix": "kv_history_bytes_min kv_history_bytes_max",
+    "Lock delay": "lock_delay_max",
+    "Output of a check": "check_output_bytes_max",
+    "HTTP check": "check_body_bytes_max http_check_redirects_max",
+    "Shortest check interval": "check_interval_min",
+    "Shortest `DeregisterCriticalServiceAfter`": "deregister_critical_after_min",
+    "`set_tags` of a check": "check_set_tags_max check_set_tag_bytes_max",
+    "External check:": "external_interval_max",
+    "Lookup:": "lookup_deadline_max",
+    "Entries of the timeline": "timeline_entries_max",
+    "Results kept for [outages]": "dns_stale_age_max",
+    "Recursion per remote client": "dns_recursions_per_client_burst",
+    "TCP connections": "dns_tcp_connections_per_client_max",
+    "Certificates signed per server": "csr_per_second_default",
+    "Age of a peering token": "peering_token_ttl",
+    "State,": "state_map_bytes",
+    "Events that an agent lists": "kept_events_max",
+}
+# Shared bounds that both pages leave out: batch sizes, caches and backoffs, which refuse nothing, and sanity checks of
 # data that no agent sends.
 INTERNAL = """
 anti_entropy_retry_max apply_batch_entries_max cache_refresh_retry_max cache_unused_max cache_waiters_max dns_rows_age_max
@@ -89,34 +114,53 @@ def definitions(name, constants):
     return [found[constant] for path, found in constants.items() if constant in found and file in (None, path)]
 
 
-def rows(page):
+def rows(page, uncounted):
     """The values of each row, and its names with whether they are labels."""
     for line in page.splitlines():
-        cells = line.strip("| ").split(" | ")
+        cells = [cell.strip() for cell in line.split("|")[1:-1]]
         if line.startswith("| ") and cells[-1] != "Label":
             numbers = re.findall(r"(\d+(?:,\d{3})*)(?: (KiB|MiB|GiB|ms|s|min|h)\b)?", cells[1])
             names = [(label or other, bool(label)) for label, other in re.findall(r"`(\w+)`|\((\w+)\)", cells[-1])]
+            names += [(name, False) for start, more in uncounted.items() if cells[0].startswith(start) for name in more.split()]
             yield [int(number.replace(",", "")) * UNITS.get(unit, 1) for number, unit in numbers], names
 
 
-def faults(page, texts):
-    constants = {path: constants_in(text) for path, text in texts.items()}
-    code = "\n".join(text for path, text in texts.items() if path != SHARED)
-    counted = set(re.findall(r'limit_reached<\s*"(\w+)">', code))
-    listed = set()
-    for values, names in rows(page):
-        listed |= {name for name, _ in names}
+def row_faults(path, found_rows, constants, counted):
+    for values, names in found_rows:
         for name, is_label in names:
             if is_label != (name in counted):
-                yield f"{PAGE}: {name} is {'not ' if is_label else ''}counted in the source"
+                yield f"{path}: {name} is {'not ' if is_label else ''}counted in the source"
         # A limit that is off by default has neither a number nor a constant.
         defined = [definitions(name, constants) for name, _ in names]
         actual = [evaluate(each) for found in defined for each in found]
         if values != actual:
-            yield f"{PAGE}: {' '.join(name for name, _ in names)}: the page has {values}, the source {actual}"
+            yield f"{path}: {' '.join(name for name, _ in names)}: the page has {values}, the source {actual}"
+
+
+def label_faults(page, counted):
+    """An operator searches the manual for the label of an alert, so those of the developers' page are listed there too."""
+    for name in sorted(counted - set(re.findall(r"`(\w+)`", page))):
+        yield f"{PAGE}: the label {name} is missing"
+    lists = re.findall(r"^(?:- |  ).*", page.partition("## Other labels")[2], re.M)
+    for name in sorted(set(re.findall(r"`(\w+)`", "".join(lists))) - counted):
+        yield f"{PAGE}: {name} is not counted in the source"
+
+
+def faults(page, developers_page, texts):
+    constants = {path: constants_in(text) for path, text in texts.items()}
+    code = "\n".join(text for path, text in texts.items() if path != SHARED)
+    counted = set(re.findall(r'limit_reached<\s*"(\w+)">', code))
+    listed = set()
+    for path, found_rows in ((PAGE, list(rows(page, UNCOUNTED))), (DEVELOPERS_PAGE, list(rows(developers_page, {})))):
+        listed |= {name for _, names in found_rows for name, _ in names}
+        yield from row_faults(path, found_rows, constants, counted)
+    yield from label_faults(page, counted)
+    for start in UNCOUNTED:
+        if page.count(f"\n| {start}") != 1:
+            yield f"check_limits.py: {start!r} does not start exactly one row"
     bounds = {name for name in constants[SHARED] if name.endswith("_max")}
     for name in sorted((counted | bounds - set(INTERNAL)) - listed):
-        yield f"{PAGE}: {name} has no row"
+        yield f"{PAGE}: {name} has no row here or in {DEVELOPERS_PAGE}"
     for name in sorted(set(INTERNAL) - (bounds - listed)):
         yield f"check_limits.py: {name} is not an internal bound"
     used = set(re.findall(r"limits::(\w+)", code))
@@ -125,4 +169,5 @@ def faults(page, texts):
 
 
 if __name__ == "__main__":
-    sys.exit(report(faults((ROOT / PAGE).read_text(), sources()), "the page of limits agrees with the source"))
+    pages = [(ROOT / path).read_text() for path in (PAGE, DEVELOPERS_PAGE)]
+    sys.exit(report(faults(*pages, sources()), "the pages of limits agree with the source"))
