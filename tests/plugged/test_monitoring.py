@@ -36,7 +36,7 @@ def test_every_rule_fires_only_in_trouble_and_links_to_the_manual():
         assert done.returncode == 0, done.stdout + done.stderr
     names = re.findall(r"- alert: (\w+)", ALERTS.read_text())
     assert names == re.findall(r"alertname: (\w+)", CASES.read_text())
-    manual = (REPOSITORY / "deploy/docs/monitoring.md").read_text()
+    manual = (REPOSITORY / "deploy/docs/reference/problems.md").read_text()
     assert [name for name in names if f"`{name.removeprefix('Troupe')}`" not in manual] == []
     links = re.findall(r"runbook_url: ([^#\s]+)#?(\S*)", ALERTS.read_text())
     assert len(links) == len(names)

@@ -1,23 +1,30 @@
-"""The commands of the guides to monitoring, backups and troubleshooting, as written."""
+"""The commands of the guides to monitoring, backups, upgrading and troubleshooting, as written."""
 
 import pytest
 
-from faults.manual.steps import assert_not_run
+from faults.manual.steps import assert_not_run, start_secured_cluster
 from support import runbook
+
+STATUS = "Is anything wrong?"
 
 
 def test_commands_that_other_tests_run_are_on_their_pages():
     assert_not_run("monitoring.md", "`troupe timeline -follow")  # never ends
 
 
-@pytest.mark.parametrize("page", ["backups.md"])
+@pytest.mark.parametrize("page", ["backups.md", "upgrading.md"])
 def test_a_guide_on_the_development_server(reader, development_server, page):
     reader.follow(page)
 
 
-@pytest.mark.parametrize("page", ["status.md"])
-def test_a_guide_that_starts_its_own_agent(reader, page):
-    reader.follow(page)
+def test_the_status_of_a_development_server(reader):
+    reader.follow("monitoring.md", STATUS)
+
+
+def test_a_drill_serves_a_saved_snapshot(reader, development_server):
+    [drill] = runbook.blocks("backups.md", "Test a backup")
+    reader.type(f"troupe kv put app/limit 10\ntroupe snapshot save backup.snap\ntroupe kv delete app/limit\n{drill.strip()} &")
+    reader.type("troupe kv get -http-addr=127.0.0.1:18500 app/limit  # => 10")
 
 
 def test_a_cluster_starts_from_a_scheduled_snapshot(reader, development_server):
@@ -32,4 +39,10 @@ def test_a_cluster_starts_from_a_scheduled_snapshot(reader, development_server):
 
 
 def test_monitoring(reader):
-    reader.follow("monitoring.md")
+    reader.follow("monitoring.md", skip=[STATUS])
+
+
+def test_troubleshooting_on_a_secured_cluster(reader):
+    start_secured_cluster(reader)
+    reader.type("troupe services register -name=web -port=8080")
+    reader.follow("troubleshooting.md")
