@@ -11,17 +11,20 @@ from faults.reader import DOCS, sections
 from support import runbook
 from support.envoy_mesh import ENVOY
 
+PROXY_REFERENCE = "reference/proxies.md"
+ENTRY_REFERENCE = "reference/config-entries.md"
+
 
 def test_two_services_in_the_mesh(reader, development_server):
     reader.follow("mesh.md", skip=[MESH_CLUSTER])
-    reader.type(*runbook.blocks("mesh.md", "A proxy's configuration"))
+    reader.type(*runbook.blocks(PROXY_REFERENCE, "A proxy's configuration"))
 
 
 def test_hosted_sidecars_outlive_the_agent_until_they_are_stopped(reader):
     (reader.host().config / "web.hcl").write_text('service { name = "web", port = 80, connect { sidecar_service { hosted = true } } }')
     probe = "echo > /dev/tcp/127.0.0.1/21000"
     reader.type(f"systemctl start troupe\n{probe} && echo open  # => open\nsystemctl stop troupe\n{probe}")
-    reader.follow("hosted-sidecars.md")
+    reader.follow("proxies.md", "Stop hosted sidecars")
     assert not reader.host().run(probe)[0]
 
 
@@ -30,7 +33,7 @@ def test_a_transparent_proxy(reader, development_server):
     db = 'service { name = "db", port = 8500, connect { sidecar_service {} } }'
     (reader.host().home / "db.hcl").write_text(db)
     reader.type("ip route add default dev eth0\ntroupe services register db.hcl\nsudo -u proxy troupe connect proxy -sidecar-for db &")
-    reader.follow("transparent-proxy.md")
+    reader.follow("proxies.md", "Transparent proxy")
     reader.type("curl $(dig @127.0.0.1 -p 8600 +short db.virtual.consul)/v1/status/leader  # => 8300")
 
 
@@ -49,38 +52,47 @@ GATEWAY_IS_UP = "troupe catalog instances -service=mesh-gateway  # => passing"
 
 
 @pytest.mark.parametrize(
-    ("page", "heading", "outcome"),
+    ("steps", "outcome"),
     [
-        ("envoy.md", "Run a sidecar", GATEWAY_IS_UP),
-        ("gateways.md", "", "curl 10.0.0.1:8443/ready  # => LIVE"),
-        ("mesh-gateways.md", "", GATEWAY_IS_UP),
-        ("mesh-gateways.md", "The built-in gateway", GATEWAY_IS_UP),
-        ("proxy.md", "", "curl -I 127.0.0.1:9191 && curl -I 127.0.0.1:8181  # => 200 OK"),
-        ("proxy.md", "As a mesh gateway", GATEWAY_IS_UP),
+        ([("proxies.md", "Run Envoy"), (PROXY_REFERENCE, "Starting Envoy")], GATEWAY_IS_UP),
+        ([("gateways.md", "Ingress gateways")], "curl 10.0.0.1:8443/ready  # => LIVE"),
+        ([("gateways.md", "Envoy as a mesh gateway")], GATEWAY_IS_UP),
+        ([("gateways.md", "Mesh gateways")], GATEWAY_IS_UP),
+        ([("proxies.md", "Run the built-in proxy")], "curl -I 127.0.0.1:9191 && curl -I 127.0.0.1:8181  # => 200 OK"),
     ],
-    ids=["envoy", "ingress", "envoy-mesh-gateway", "built-in-mesh-gateway", "proxy", "proxy-as-gateway"],
+    ids=["envoy", "ingress", "envoy-mesh-gateway", "built-in-mesh-gateway", "proxy"],
 )
-def test_proxies_for_the_services_of_the_mesh_guide(reader, development_server, page, heading, outcome):
+def test_proxies_for_the_services_of_the_mesh_guide(reader, development_server, steps, outcome):
     install_envoy(reader)
     register_mesh_services(reader)
-    reader.follow(page, heading)
+    for page, heading in steps:
+        reader.follow(page, heading)
     reader.type(outcome)
-    reader.follow("xds.md")
+    reader.follow("proxies.md", "A rejected configuration")
     assert all(process.poll() is None for process in reader.host().processes)
 
 
+BOOTSTRAP_ENTRIES = "Create entries when a cluster starts"
+
+
 def test_config_entries_and_intentions(reader, development_server):
-    reader.follow("central-config.md")
-    reader.follow("config-entries.md", "Discovery chains", "")
+    reader.follow("traffic.md", skip=[BOOTSTRAP_ENTRIES])
+    reader.type("troupe config read -kind=service-defaults -name=db  # => 2000")
     reader.follow("intentions.md")
     command, _, output = sections("intentions.md")[""][1][1].partition("\n")
     assert reader.host().run(command.removeprefix("$ ")) == (False, output)
     reader.type(*runbook.blocks("intentions.md", "Moving to default deny"))
 
 
-@pytest.mark.parametrize("page", "envoy envoy-extensions gateways intentions mesh-gateways traffic-management transparent-proxy".split())
+def test_bootstrap_entries_make_a_new_cluster_deny(reader):
+    [(_, entries)] = sections("traffic.md")[BOOTSTRAP_ENTRIES]
+    (reader.host().config / "entries.hcl").write_text(entries)
+    reader.type("troupe agent -dev -config-file=/etc/troupe/entries.hcl &\n! troupe intention check web db  # => Denied")
+
+
+@pytest.mark.parametrize("page", ["proxies.md", "traffic.md", "intentions.md", "gateways.md", PROXY_REFERENCE, ENTRY_REFERENCE])
 def test_the_config_entries_of_a_page_are_accepted(reader, development_server, page):
-    entries = re.findall(r"^ *Kind +=.*\n(?:[^`\n].*\n)+", (DOCS / f"{page}.md").read_text(), re.M)
+    entries = re.findall(r"^ *Kind +=.*\n(?:[^`\n].*\n)+", (DOCS / page).read_text(), re.M)
     assert entries
     for entry in entries:
         (reader.host().home / "entry.hcl").write_text(textwrap.dedent(entry))
@@ -95,7 +107,7 @@ def test_envoy_with_tls_and_acls_and_its_troubleshooting(reader):
     start_with_acls(reader)
     register_mesh_services(reader)
     reader.type("troupe acl token create -service-identity=web\necho SECRET_ID > web.token\ntroupe intention create -deny '*' db")
-    [start], [transcript] = (runbook.blocks("envoy.md", heading) for heading in ("TLS and ACLs", "Troubleshooting"))
+    [start], [transcript] = (runbook.blocks("proxies.md", heading) for heading in ("Envoy with TLS and ACLs", "Find a fault"))
     host.spawn(f"env -u CONSUL_HTTP_TOKEN {start}")
 
     troubleshoot = "CONSUL_HTTP_TOKEN=SECRET_ID " + transcript.splitlines()[0].removeprefix("$ ")
@@ -111,10 +123,18 @@ def test_traffic_is_redirected_in_another_namespace(reader, development_server):
     passwd = reader.host().root / "etc" / "passwd"
     passwd.unlink()  # a link to the real one
     passwd.write_text("envoy:x:4711:4711::/:/bin/false\n")
-    [redirect] = runbook.blocks("envoy.md", "Redirect traffic")
+    [redirect] = runbook.blocks("proxies.md", "Transparent proxy")
     succeeded, rules = reader.host().run(f"mount -t tmpfs tmpfs /run\nip netns add web\n{redirect}ip netns exec web iptables-save")
     assert succeeded and all(rule in rules for rule in ("--uid-owner 4711", "--dport 22 -j RETURN", "--to-ports 15001")), rules
     assert "CONSUL" not in reader.host().run("iptables-save")[1]
+
+
+def test_a_terminating_gateway(reader, development_server):
+    install_envoy(reader)
+    register_mesh_services(reader)
+    reader.type("python3 -m http.server 5432 &", "10.0.0.7")
+    reader.follow("gateways.md", "Terminating gateways")
+    reader.type("troupe connect proxy -service=web -upstream=billing:8181 &\ncurl -I 127.0.0.1:8181  # => 200 OK")
 
 
 def test_an_api_gateway(reader):
@@ -122,14 +142,14 @@ def test_an_api_gateway(reader):
     start_with_acls(reader)
     service = 'service { name = "api", port = 80, connect { sidecar_service { hosted = true } } }'
     (reader.host().home / "api.hcl").write_text(service)
-    reader.type(f"""mkdir /etc/edge && {self_signed("/etc/edge/shop", "shop.example.com")}
+    reader.type(f"""mkdir /etc/front && {self_signed("/etc/front/shop", "shop.example.com")}
         echo served > api
         python3 -m http.server 80 --bind 127.0.0.1 &
         troupe services register api.hcl
         echo '{{"Kind": "service-defaults", "Name": "api", "Protocol": "http"}}' | troupe config write -
-        troupe intention create edge api""")
-    reader.follow("api-gateway.md")
-    reader.type("curl --cacert /etc/edge/shop.crt --connect-to ::127.0.0.1: https://shop.example.com:8443/api  # => served")
+        troupe intention create front api""")
+    reader.follow("gateways.md", "API gateways")
+    reader.type("curl --cacert /etc/front/shop.crt --connect-to ::127.0.0.1: https://shop.example.com:8443/api  # => served")
 
 
 def test_peering(reader):
