@@ -250,7 +250,7 @@ def test_a_contended_check_holds_up_no_other(agents, target):
 
 
 def test_only_a_check_of_an_agent_keeps_its_credentials_from_readers(agents, target):
-    """As external-checks.md says."""
+    """As services.md says under "Secure the checkers"."""
     agent = agents(config=DENY | CHECKS)
     wait_for(lambda: ask(agent, "GET", "/v1/acl/token/self", ROOT).status == 200, what="the management token")
     register(agent, "ext", HTTP=target.url, Header={"Authorization": ["in-the-catalog"]})
