@@ -1,5 +1,5 @@
 // limit_reached<"filter_bytes_max">() counts one refusal or drop in the metric `limit.reached`,
-// labelled with that name. Every name needs a row in deploy/docs/limits.md.
+// labelled with that name. Every name needs a row in deploy/docs/reference/limits.md.
 //
 // Pure code may call it: it does not block, and nothing can read the count back.
 #pragma once

@@ -254,8 +254,8 @@ class leaf_keeper_state {
                                           why.reason == m::error_reason::handshake_failed);
     log::warn("connect.ca: failed to obtain a certificate for {}: {}{}",
               is_own ? "this node" : "service " + wanted.service, cause,
-              is_locked_out ? "; if it missed CA rotations, enroll this node again: see the "
-                              "runbook \"Expired certificates\""
+              is_locked_out ? "; if it missed CA rotations, enroll this node again: see "
+                              "recovery.md#a-node-that-is-locked-out in the manual"
                             : "");
     if (is_own)
       report_failed_renewal();

@@ -1,4 +1,4 @@
-// The bounds and timing of peering connections; deploy/docs/limits.md lists them.
+// The bounds and timing of peering connections; deploy/docs/reference/limits.md lists them.
 #pragma once
 
 #include <chrono>

@@ -66,12 +66,12 @@ class quorum_loss_log {
     if (core.is_refilling())
       return log::warn(
           "raft: no cluster leader, and this server cannot vote until one has refilled its log: "
-          "start the other servers; if they are lost for good, follow runbook/quorum-loss.md in "
+          "start the other servers; if they are lost for good, follow recovery.md#quorum-loss in "
           "the manual");
     log::warn(
         "raft: no cluster leader for {}s: check that a majority of the servers are running and "
         "can reach each other (`troupe operator raft list-peers -stale`); if a majority is lost "
-        "for good, follow runbook/quorum-loss.md in the manual",
+        "for good, follow recovery.md#quorum-loss in the manual",
         std::chrono::duration_cast<std::chrono::seconds>(at - *leaderless_since_).count());
   }
 

@@ -1,4 +1,4 @@
-// The bounds of the gRPC listeners; deploy/docs/limits.md lists them.
+// The bounds of the gRPC listeners; deploy/docs/reference/limits.md lists them.
 #pragma once
 
 #include <chrono>

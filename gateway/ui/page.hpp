@@ -12,7 +12,7 @@ std::optional<std::string_view> find_file(std::string_view name);
 
 // The JSON files of deploy/docs/reference, built in the same way.
 std::optional<std::string_view> find_reference(std::string_view name);
-// "status.md", "runbook/alerts.md" ...
+// "dns.md", "reference/limits.md" ...
 std::optional<std::string_view> find_manual_page(std::string_view name);
 
 }  // namespace troupe::gateway::ui

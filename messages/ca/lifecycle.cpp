@@ -63,8 +63,9 @@ bool supersedes(const CaRoot& local, const CaRoot& stored, bool is_secondary,
 std::optional<expiry_notice> notice_of_expiry(const CaRoot& active, std::int64_t now_unix_s) {
   if (is_premature(active, now_unix_s))
     return expiry_notice{
-        true, "the CA certificate is not valid before " + utc_text(signing_begin_unix_s(active)) +
-                  ": check this server's clock, then see the runbook \"Expired certificates\""};
+        true,
+        "the CA certificate is not valid before " + utc_text(signing_begin_unix_s(active)) +
+            ": check this server's clock, then see recovery.md#expired-certificates in the manual"};
   const bool is_intermediate = !active.signing_cert().empty();
   const auto root_end = active.not_after() / ns_a_second;
   const auto signing_end = signing_end_unix_s(active);

@@ -17,8 +17,9 @@ std::string_view remedy_unless_damaged(const messages::failure& why) {
   if (why.code == messages::errc::corrupt)
     return {};
   return "Check the free space, permissions and health of the data directory's disk, then start "
-         "the server again; acknowledged writes are kept. To replace the disk, see \"Lost disk\" "
-         "in the runbook.";
+         "the server again; acknowledged writes are kept. To replace the disk, see "
+         "recovery.md#lost-disk "
+         "in the manual.";
 }
 
 std::string joined_with_remedy(const messages::failure& why, std::string_view if_damaged) {
@@ -41,8 +42,8 @@ std::string remedy_at_start(const messages::failure& why) {
       why,
       "If other servers have a leader, move log/, state/ and snapshots/ out of the data directory "
       "and start again: the server refetches its data. Otherwise save what is intact with `troupe "
-      "data-dir export -salvage`, and restore that or a backup into a new cluster: see \"Lost "
-      "disk\" in the runbook.");
+      "data-dir export -salvage`, and restore that or a backup into a new cluster: see "
+      "recovery.md#lost-disk in the manual.");
 }
 
 std::string remedy_while_running(const messages::failure& why) {

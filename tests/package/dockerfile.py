@@ -29,7 +29,13 @@ def build_images(home):
         options = ["--isolation=chroot", "--pull-never", "--format=docker", "--layers"]
         options.append(f"--build-arg=JOBS={int(run(ROOT / 'deploy/jobs'))}")
         for arguments in builds:
+            if "--output" in arguments:
+                arguments[arguments.index("--output") + 1] = str(home)
             subprocess.run([*buildah, "build", *options, *arguments], cwd=ROOT, check=True)
+            if "--output" in arguments:
+                run("tar", "-C", home, "-xf", *home.glob("troupe_*_linux_*.tar.gz"))
+                assert "Revision troupe-" in run(*home.glob("troupe-*/bin/troupe"), "version")
+                continue
             name = arguments[arguments.index("-t") + 1]
             started = run(*offline, "from", "--pull-never", name).strip()
             assert "Revision troupe-" in run(*offline, "run", "--isolation=chroot", started, "docker-entrypoint.sh", "version")

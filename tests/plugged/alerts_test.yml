@@ -14,7 +14,7 @@ tests:
           - exp_labels: { dc: dc1, kind: backup, severity: critical }
             exp_annotations:
               summary: "dc1 has a critical problem of the kind backup."
-              runbook_url: deploy/docs/status.md
+              runbook_url: deploy/docs/monitoring.md#is-anything-wrong
   - name: Problem
     interval: 1m
     input_series:
@@ -27,7 +27,7 @@ tests:
           - exp_labels: { dc: dc1, kind: backup, severity: warning }
             exp_annotations:
               summary: "dc1 has a problem of the kind backup."
-              runbook_url: deploy/docs/status.md
+              runbook_url: deploy/docs/monitoring.md#is-anything-wrong
   - name: NoLeader
     interval: 1m
     input_series:
@@ -42,7 +42,7 @@ tests:
           - exp_labels: { dc: dc1, severity: critical }
             exp_annotations:
               summary: "dc1 has no Raft leader."
-              runbook_url: deploy/docs/runbook/quorum-loss.md
+              runbook_url: deploy/docs/recovery.md#quorum-loss
   - name: NoServerScraped
     interval: 1m
     input_series:
@@ -57,7 +57,7 @@ tests:
           - exp_labels: { dc: dc1, severity: critical }
             exp_annotations:
               summary: "No server of dc1 reports metrics."
-              runbook_url: deploy/docs/runbook/alerts.md#agent-down
+              runbook_url: deploy/docs/troubleshooting.md#an-agent-is-down-or-cannot-be-scraped
   - name: LeadershipFlapping
     interval: 1m
     input_series:
@@ -70,7 +70,7 @@ tests:
           - exp_labels: { dc: dc1, severity: warning }
             exp_annotations:
               summary: "dc1 has elected more than three leaders in 15 minutes."
-              runbook_url: deploy/docs/runbook/alerts.md#elections-and-slow-commits
+              runbook_url: deploy/docs/troubleshooting.md#writes-are-slow-or-the-leader-keeps-changing
   - name: NoFailureTolerance
     interval: 1m
     input_series:
@@ -83,7 +83,7 @@ tests:
           - exp_labels: { dc: dc1, severity: warning }
             exp_annotations:
               summary: "One more server failure loses the quorum of dc1."
-              runbook_url: deploy/docs/runbook/alerts.md#unhealthy-servers
+              runbook_url: deploy/docs/troubleshooting.md#a-server-is-unhealthy
   - name: ServerUnhealthy
     interval: 1m
     input_series:
@@ -98,7 +98,7 @@ tests:
           - exp_labels: { dc: dc1, severity: warning }
             exp_annotations:
               summary: "A server of dc1 is failed, lagging or diverged."
-              runbook_url: deploy/docs/runbook/alerts.md#unhealthy-servers
+              runbook_url: deploy/docs/troubleshooting.md#a-server-is-unhealthy
   - name: SlowCommits
     interval: 1m
     input_series:
@@ -113,7 +113,7 @@ tests:
           - exp_labels: { dc: dc1, severity: warning }
             exp_annotations:
               summary: "Raft commits in dc1 take more than 100 ms on average."
-              runbook_url: deploy/docs/runbook/alerts.md#elections-and-slow-commits
+              runbook_url: deploy/docs/troubleshooting.md#writes-are-slow-or-the-leader-keeps-changing
   - name: SlowFollowerContact
     interval: 1m
     input_series:
@@ -128,7 +128,7 @@ tests:
           - exp_labels: { dc: dc1, severity: warning }
             exp_annotations:
               summary: "The leader of dc1 loses contact with a voter for more than 200 ms."
-              runbook_url: deploy/docs/runbook/alerts.md#elections-and-slow-commits
+              runbook_url: deploy/docs/troubleshooting.md#writes-are-slow-or-the-leader-keeps-changing
   - name: AgentDown
     interval: 1m
     input_series:
@@ -143,7 +143,7 @@ tests:
           - exp_labels: { job: troupe, dc: dc1, instance: a, severity: warning }
             exp_annotations:
               summary: "a cannot be scraped."
-              runbook_url: deploy/docs/runbook/alerts.md#agent-down
+              runbook_url: deploy/docs/troubleshooting.md#an-agent-is-down-or-cannot-be-scraped
   - name: AgentRestarting
     interval: 1m
     input_series:
@@ -156,7 +156,7 @@ tests:
           - exp_labels: { job: troupe, dc: dc1, instance: a, severity: warning }
             exp_annotations:
               summary: "a has restarted more than twice in 30 minutes."
-              runbook_url: deploy/docs/runbook/alerts.md#agent-down
+              runbook_url: deploy/docs/troubleshooting.md#an-agent-is-down-or-cannot-be-scraped
   - name: MembersFailed
     interval: 1m
     input_series:
@@ -171,7 +171,7 @@ tests:
           - exp_labels: { dc: dc1, network: lan, severity: warning }
             exp_annotations:
               summary: "dc1 has failed members in the gossip pool lan."
-              runbook_url: deploy/docs/runbook/alerts.md#failed-members
+              runbook_url: deploy/docs/troubleshooting.md#members-fail-or-flap
   - name: MembersFlapping
     interval: 1m
     input_series:
@@ -184,7 +184,7 @@ tests:
           - exp_labels: { dc: dc1, network: lan, severity: warning }
             exp_annotations:
               summary: "Members keep failing and rejoining in dc1."
-              runbook_url: deploy/docs/runbook/alerts.md#failed-members
+              runbook_url: deploy/docs/troubleshooting.md#members-fail-or-flap
   - name: RPCFailing
     interval: 1m
     input_series:
@@ -199,7 +199,7 @@ tests:
           - exp_labels: { job: troupe, dc: dc1, instance: a, severity: warning }
             exp_annotations:
               summary: "More than 5% of the RPCs of a fail."
-              runbook_url: deploy/docs/runbook/alerts.md#failing-rpcs
+              runbook_url: deploy/docs/troubleshooting.md#an-agent-cannot-reach-the-servers
   - name: RPCRateLimited
     interval: 1m
     input_series:
@@ -212,7 +212,7 @@ tests:
           - exp_labels: { job: troupe, dc: dc1, instance: a, severity: warning }
             exp_annotations:
               summary: "a has reached limits.rpc_rate."
-              runbook_url: deploy/docs/limits.md#rpc
+              runbook_url: deploy/docs/reference/limits.md#rpc
   - name: Overloaded
     interval: 1m
     input_series:
@@ -225,7 +225,7 @@ tests:
           - exp_labels: { job: troupe, dc: dc1, instance: a, severity: warning }
             exp_annotations:
               summary: "a is overloaded and sheds requests."
-              runbook_url: deploy/docs/runbook/alerts.md#overload
+              runbook_url: deploy/docs/troubleshooting.md#requests-get-429-or-503
   - name: LimitReached
     interval: 1m
     input_series:
@@ -238,7 +238,7 @@ tests:
           - exp_labels: { job: troupe, dc: dc1, instance: a, limit: x, severity: warning }
             exp_annotations:
               summary: "a has reached the limit x."
-              runbook_url: deploy/docs/limits.md
+              runbook_url: deploy/docs/reference/limits.md
   - name: FileDescriptorsLow
     interval: 1m
     input_series:
@@ -253,7 +253,7 @@ tests:
           - exp_labels: { job: troupe, dc: dc1, instance: a, severity: warning }
             exp_annotations:
               summary: "a uses more than 80% of its file descriptors."
-              runbook_url: deploy/docs/runbook/alerts.md#file-descriptors
+              runbook_url: deploy/docs/troubleshooting.md#too-many-open-files
   - name: RegistrationBlocked
     interval: 1m
     input_series:
@@ -281,7 +281,7 @@ tests:
           - exp_labels: { job: troupe, dc: dc1, instance: a, severity: warning }
             exp_annotations:
               summary: "a has lost audit log lines."
-              runbook_url: deploy/docs/audit-log.md#lost-lines
+              runbook_url: deploy/docs/threat-model.md#lost-lines
   - name: CertificateExpiring
     interval: 1m
     input_series:
@@ -294,7 +294,7 @@ tests:
           - exp_labels: { job: troupe, dc: dc1, instance: a, severity: warning }
             exp_annotations:
               summary: "The certificate of a expires within 14 days."
-              runbook_url: deploy/docs/runbook/expired-certificates.md
+              runbook_url: deploy/docs/recovery.md#expired-certificates
   - name: CertificateAboutToExpire
     interval: 1m
     input_series:
@@ -307,7 +307,7 @@ tests:
           - exp_labels: { job: troupe, dc: dc1, instance: a, severity: critical }
             exp_annotations:
               summary: "The certificate of a expires within 2 days, or has expired."
-              runbook_url: deploy/docs/runbook/expired-certificates.md
+              runbook_url: deploy/docs/recovery.md#expired-certificates
   - name: RootCAExpiring
     interval: 1m
     input_series:
@@ -322,7 +322,7 @@ tests:
           - exp_labels: { dc: dc1, severity: critical }
             exp_annotations:
               summary: "The root CA of dc1 expires within 30 days."
-              runbook_url: deploy/docs/runbook/expired-certificates.md#the-root-is-about-to-expire
+              runbook_url: deploy/docs/recovery.md#the-root-is-about-to-expire
   - name: SigningCAExpiring
     interval: 1m
     input_series:
@@ -337,7 +337,7 @@ tests:
           - exp_labels: { dc: dc1, severity: critical }
             exp_annotations:
               summary: "The intermediate CA of dc1 expires within 30 days."
-              runbook_url: deploy/docs/runbook/expired-certificates.md#a-secondary-datacenter
+              runbook_url: deploy/docs/recovery.md#a-secondary-datacenter
   - name: BackupTooOld
     interval: 1m
     input_series:
@@ -352,7 +352,7 @@ tests:
           - exp_labels: { dc: dc1, severity: critical }
             exp_annotations:
               summary: "The newest scheduled snapshot of dc1 is more than 2 hours old."
-              runbook_url: deploy/docs/backups.md#metrics-and-alerts
+              runbook_url: deploy/docs/backups.md#when-a-scheduled-snapshot-fails
   - name: BackupNotScheduled
     interval: 1m
     input_series:
@@ -382,7 +382,7 @@ tests:
           - exp_labels: { job: troupe, dc: dc1, instance: a, severity: warning }
             exp_annotations:
               summary: "a cannot save or expire scheduled snapshots."
-              runbook_url: deploy/docs/backups.md#metrics-and-alerts
+              runbook_url: deploy/docs/backups.md#when-a-scheduled-snapshot-fails
   - name: RaftSnapshotFailing
     interval: 1m
     input_series:
@@ -395,7 +395,7 @@ tests:
           - exp_labels: { job: troupe, dc: dc1, instance: a, severity: warning }
             exp_annotations:
               summary: "a cannot write Raft snapshots."
-              runbook_url: deploy/docs/runbook/alerts.md#raft-snapshots
+              runbook_url: deploy/docs/troubleshooting.md#a-disk-is-full
   - name: StateDiverged
     interval: 1m
     input_series:
@@ -408,7 +408,7 @@ tests:
           - exp_labels: { job: troupe, dc: dc1, instance: a, severity: critical }
             exp_annotations:
               summary: "The state of a server in dc1 differs from the others'."
-              runbook_url: deploy/docs/data-integrity.md#while-running
+              runbook_url: deploy/docs/troubleshooting.md#servers-hold-different-data
   - name: DamagedData
     interval: 1m
     input_series:
@@ -421,7 +421,7 @@ tests:
           - exp_labels: { job: troupe, dc: dc1, instance: a, severity: warning }
             exp_annotations:
               summary: "a has set damaged files aside."
-              runbook_url: deploy/docs/data-integrity.md#at-a-start
+              runbook_url: deploy/docs/troubleshooting.md#damaged-data
   - name: ForeignCluster
     interval: 1m
     input_series:
@@ -434,7 +434,7 @@ tests:
           - exp_labels: { job: troupe, dc: dc1, instance: a, severity: critical }
             exp_annotations:
               summary: "a receives Raft messages from another cluster."
-              runbook_url: deploy/docs/runbook/lost-disk.md#one-server-of-several
+              runbook_url: deploy/docs/recovery.md#one-server-of-several
   - name: ReplicationFailing
     interval: 1m
     input_series:
@@ -451,7 +451,7 @@ tests:
           - exp_labels: { dc: dc1, kind: ca, severity: warning }
             exp_annotations:
               summary: "Replication of ca fails in dc1."
-              runbook_url: deploy/docs/replication.md#status
+              runbook_url: deploy/docs/multi-datacenter.md#replication-status
   - name: ReplicationStopped
     interval: 1m
     input_series:
@@ -466,7 +466,7 @@ tests:
           - exp_labels: { dc: dc1, severity: critical }
             exp_annotations:
               summary: "Replication has stopped in dc1 because its source was rebuilt."
-              runbook_url: deploy/docs/replication.md#a-rebuilt-source
+              runbook_url: deploy/docs/multi-datacenter.md#a-rebuilt-source
   - name: ReplicationLagging
     interval: 1m
     input_series:
@@ -479,7 +479,7 @@ tests:
           - exp_labels: { dc: dc1, severity: warning }
             exp_annotations:
               summary: "A replica in dc1 is more than 5 minutes behind."
-              runbook_url: deploy/docs/replication.md#status
+              runbook_url: deploy/docs/multi-datacenter.md#replication-status
   - name: PeeringFailing
     interval: 1m
     input_series:
@@ -519,7 +519,7 @@ tests:
           - exp_labels: { dc: dc1, instance: a, severity: warning }
             exp_annotations:
               summary: "A proxy has rejected its configuration from a."
-              runbook_url: deploy/docs/xds.md#status
+              runbook_url: deploy/docs/proxies.md#a-rejected-configuration
   - name: XDSBuildFailing
     interval: 1m
     input_series:
@@ -532,7 +532,7 @@ tests:
           - exp_labels: { job: troupe, dc: dc1, instance: a, severity: warning }
             exp_annotations:
               summary: "a cannot build the configuration of a proxy."
-              runbook_url: deploy/docs/xds.md#status
+              runbook_url: deploy/docs/proxies.md#a-rejected-configuration
   - name: ProxyOutOfSync
     interval: 1m
     input_series:
@@ -545,7 +545,7 @@ tests:
           - exp_labels: { job: troupe, dc: dc1, instance: a, proxy: web, severity: warning }
             exp_annotations:
               summary: "The proxy web has an outdated configuration."
-              runbook_url: deploy/docs/proxy.md#outages-and-shutdown
+              runbook_url: deploy/docs/proxies.md#an-outdated-configuration
   - name: ProxyCertificateExpiring
     interval: 1m
     input_series:
@@ -558,4 +558,4 @@ tests:
           - exp_labels: { job: troupe, dc: dc1, instance: a, proxy: web, severity: critical }
             exp_annotations:
               summary: "The certificate of the proxy web expires within 4 hours."
-              runbook_url: deploy/docs/ca.md#service-certificates
+              runbook_url: deploy/docs/tls.md#service-certificates

@@ -45,6 +45,18 @@ def test_no_link_is_broken():
     assert not broken, "\n".join(broken)
 
 
+def test_every_page_that_a_message_alert_or_script_names_exists():
+    docs, named = ROOT / "deploy" / "docs", set()
+    for name in source_files():
+        if re.match(r"(actors|deploy|gateway|messages|storage)/", name) and not re.search(r"\.(md|png|gz|pb)$|/vendor/", name):
+            text = (ROOT / name).read_text(errors="replace")
+            if name.endswith((".cpp", ".hpp", ".js")):
+                text = re.sub(r"//.*", "", text).replace('"', " ").replace(" ", " deploy/docs/")
+            named |= {(name, *each) for each in re.findall(r"deploy/docs/([a-z][\w/-]*\.md)\b(?:#([\w-]+))?", text)}
+    assert len(named) > 80
+    assert [each for each in named if not (docs / each[1]).exists() or each[2] not in {"", *anchors(docs / each[1])}] == []
+
+
 def test_the_index_leads_to_every_page_of_the_manual():
     docs = ROOT / "deploy" / "docs"
     linked = {file for index in docs.rglob("README.md") for _, file, _ in relative_links(index)}

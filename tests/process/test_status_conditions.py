@@ -150,7 +150,7 @@ def test_a_rate_limit(agents):
     dc1 = site(agents, "dc1")
     server, client = dc1.server(), dc1.client(config={"limits": {"rpc_rate": 5, "rpc_max_burst": 5}})
     wait_for(lambda: client.get("/v1/kv/a").status == 429, what="the limit")
-    problem(server, "shedding", Subject="rpc_rate", Manual="limits.md")
+    problem(server, "shedding", Subject="rpc_rate", Manual="reference/limits.md")
 
 
 def test_a_service_that_autopilot_removed_with_its_server(agents):

@@ -40,7 +40,7 @@ def test_every_alert_has_a_kind_and_every_kind_is_documented():
     alerts = set(re.findall(r"- alert: Troupe(\w+)", (TREE / "deploy/monitoring/alerts.yml").read_text()))
     assert alerts - {"CriticalProblem", "Problem"} == set(" ".join(ALERTS_BY_KIND.values()).split())
     assert ALERTS_BY_KIND.keys() <= KINDS
-    assert KINDS <= set(re.findall(r"`(\w+)`", run("manual", "status").stdout))
+    assert KINDS <= set(re.findall(r"`(\w+)`", run("manual", "reference/problems").stdout))
 
 
 def test_every_page_of_a_next_step_is_built_in():
@@ -49,9 +49,9 @@ def test_every_page_of_a_next_step_is_built_in():
     for page, rest in pages:
         assert rest == '."', f"{page} is linked only at the end of its step"
         assert run("manual", page).stdout.startswith("#"), page
-    section = run("manual", "secure#more-nodes").stdout
-    assert "# On 10.0.0.4" in section and section.count("## ") == 1
-    for typo in ("statsu", "status#none", "../../README.md"):
+    section = run("manual", "production#add-servers-and-clients").stdout
+    assert "# On 10.0.0.2" in section and re.findall("^##+ (.*)", section, re.M) == ["Add servers and clients", "Join tokens"]
+    for typo in ("statsu", "dns#none", "../../README.md"):
         assert (done := run("manual", typo)).returncode == 1 and typo in done.stderr
 
 

@@ -41,12 +41,11 @@ class discard_request : public std::enable_shared_from_this<discard_request> {
       self_.request(caf::actor_cast<caf::actor>(link.router), caf::infinite, request_)
           .then([job = shared_from_this()](const m::ClusterDiscarded&) { job->on_response(); },
                 [job = shared_from_this(), node = link.server.node()](const caf::error& why) {
-                  job->failure_ =
-                      "server " + node + ": " + text_of(why) +
-                      (from_caf(why).code == m::errc::forbidden
-                           ? ". Use a token with operator:write in both clusters"
-                           : ". Try again") +
-                      ", or see runbook/quorum-loss.md#reuse-a-server-of-another-cluster";
+                  job->failure_ = "server " + node + ": " + text_of(why) +
+                                  (from_caf(why).code == m::errc::forbidden
+                                       ? ". Use a token with operator:write in both clusters"
+                                       : ". Try again") +
+                                  ", or see recovery.md#reuse-a-server-of-another-cluster";
                   job->on_response();
                 });
     }

@@ -153,7 +153,7 @@ messages::failure copy_check::refuse(const std::string& holder) {
           fmt::format("this data directory is a copy or a former disk of the server that was found "
                       "running at {}. To keep this one instead, stop that server for good and "
                       "delete {}. Otherwise open it with -drill, or join with an empty data "
-                      "directory and another node_name. See cluster-identity.md#cloned-nodes",
+                      "directory and another node_name. See troubleshooting.md#cloned-nodes",
                       holder, file_.string())};
 }
 

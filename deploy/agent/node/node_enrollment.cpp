@@ -119,8 +119,8 @@ bool renew_without_leader(const agent_config& config, const storage::state_machi
   const auto end = certificate_end_unix_s(credential_files(config.data_dir).certificate);
   if (!renewed && end != 0 && end * m::certificates::ns_a_second < actors::unix_now_ns())
     actors::log::error(
-        "agent: the server certificate has expired and cannot be renewed: {}; see the runbook "
-        "\"Expired certificates\"",
+        "agent: the server certificate has expired and cannot be renewed: {}; see "
+        "recovery.md#expired-certificates in the manual",
         renewed.error().detail);
   return renewed && *renewed;
 }

@@ -66,7 +66,7 @@ command manual_command() {
           "[PAGE[#SECTION]]",
           "Prints a page or a section of the built-in manual, as Markdown. Without one, it prints "
           "the contents.",
-          "$0 manual status\n$0 manual runbook/alerts.md#overload",
+          "$0 manual dns\n$0 manual recovery.md#quorum-loss",
           print_manual};
 }
 

@@ -1,4 +1,4 @@
-// What to do without a leader. The steps follow deploy/docs/runbook/quorum-loss.md.
+// What to do without a leader. The steps follow deploy/docs/recovery.md#quorum-loss.
 import {local_datacenter} from "../core/config.js";
 import {h, link, note, plural, redraw, user_text} from "../core/dom.js";
 import {cluster_status} from "../core/live.js";
@@ -90,7 +90,7 @@ const steps = () => [
   ),
   note(
     "To continue with several survivors or with new addresses, see ",
-    code("runbook/quorum-loss.md"),
+    code("recovery.md#recover-with-peersjson"),
     " in the manual.",
   ),
 ];
