@@ -13,7 +13,7 @@ ROOT = pathlib.Path(__file__).resolve().parents[2]
 
 def build_images(home):
     """Runs the `docker build` commands of the manual. Returns an archive of each image, in `home`."""
-    lines = (ROOT / "deploy/docs/containers.md").read_text().splitlines()
+    lines = (ROOT / "deploy/docs/install.md").read_text().splitlines()
     builds = [shlex.split(line)[2:] for line in lines if line.startswith("    docker build ")]
     # /tmp may be too small: vfs copies the whole root for each instruction.
     storage = pathlib.Path(tempfile.mkdtemp(prefix="troupe-buildah-", dir="/var/tmp"))
@@ -29,7 +29,13 @@ def build_images(home):
         options = ["--isolation=chroot", "--pull-never", "--format=docker", "--layers"]
         options.append(f"--build-arg=JOBS={int(run(ROOT / 'deploy/jobs'))}")
         for arguments in builds:
+            if "--output" in arguments:
+                arguments[arguments.index("--output") + 1] = str(home)
             subprocess.run([*buildah, "build", *options, *arguments], cwd=ROOT, check=True)
+            if "--output" in arguments:
+                run("tar", "-C", home, "-xf", *home.glob("troupe_*_linux_*.tar.gz"))
+                assert "Revision troupe-" in run(*home.glob("troupe-*/bin/troupe"), "version")
+                continue
             name = arguments[arguments.index("-t") + 1]
             started = run(*offline, "from", "--pull-never", name).strip()
             assert "Revision troupe-" in run(*offline, "run", "--isolation=chroot", started, "docker-entrypoint.sh", "version")

@@ -104,13 +104,18 @@ result<void> catalog_node::ensure_node() {
 result<void> catalog_node::create_session() {
   if (auto exists = ensure_node(); !exists)
     return exists;
-  const boost::json::object session{{"Name", "troupe sync kubernetes"},
-                                    {"Node", name_},
-                                    {"NodeChecks", boost::json::array()},
-                                    {"TTL", fmt::format("{}s", protocol::session_ttl.count())},
-                                    {"LockDelay", "0s"}};
-  const auto made = client_.expect<boost::json::object>("PUT", "/v1/session/create", {},
-                                                        boost::json::serialize(session));
+  const auto create = [this](std::chrono::seconds ttl) {
+    const boost::json::object session{{"Name", "troupe sync kubernetes"},
+                                      {"Node", name_},
+                                      {"NodeChecks", boost::json::array()},
+                                      {"TTL", fmt::format("{}s", ttl.count())},
+                                      {"LockDelay", "0s"}};
+    return client_.expect<boost::json::object>("PUT", "/v1/session/create", {},
+                                               boost::json::serialize(session));
+  };
+  auto made = create(protocol::session_ttl);
+  if (!made)  // the servers' session_ttl_min may be higher
+    made = create(15s);
   if (!made)
     return made.error();
   session_ = text_at(made->value, "ID");
