@@ -211,6 +211,13 @@ def test_an_exec_plugin_runs_again_only_at_expiry_or_after_401(site):
     assert (len(runs.read_text()), sync.count(ACTIVE), sync.count("s3cret")) == (3, 1, 0)
 
 
+def test_servers_with_a_higher_minimum_session_ttl_are_synced_too(agents, tmp_path):
+    with contextlib.ExitStack() as stack:
+        site = installation(agents(config={**DENY, "session_ttl_min": "15s"}), tmp_path, stack)
+        site.start()
+        site.reaches("web", "passing")
+
+
 def test_a_new_connection_is_verified_again(site):
     site.api.idle_timeout = 0.7
     site.api.hook = lambda request: "watch" in request and site.api.tls.load_cert_chain(other.file, other.key)
@@ -252,6 +259,7 @@ def test_probes_and_metrics(site):
         reports(port, 503, "connection refused")
 
 
+@pytest.mark.long
 def test_only_a_dead_sync_is_a_problem(site):
     """All cases share one wait. Those that recover fail first, so their false alarms would come first."""
     apis = {node: site.new_api() for node in ("cut-off", "silent", "denied")}

@@ -1,4 +1,4 @@
-"""An agent that is PID 1 of a container, as in the Helm chart, inherits every orphan."""
+"""An agent that is PID 1 of a container inherits every orphan."""
 
 import os
 import pathlib

@@ -54,7 +54,8 @@ class sync_status::server {
   }};
 };
 
-sync_status::sync_status() : problem_("starting"), reported_at_(actors::steady_now()) {
+sync_status::sync_status() {
+  report("starting");
   metrics();  // the first scrape has all series
 }
 
@@ -65,21 +66,20 @@ void sync_status::serve(const actors::mesh_proxy::socket_address& address) {
 }
 
 void sync_status::report(std::string problem) {
-  const std::scoped_lock lock(mutex_);
-  problem_ = std::move(problem);
-  reported_at_ = actors::steady_now();
+  last_report_.store(
+      std::make_shared<loop_report>(loop_report{std::move(problem), actors::steady_now()}));
 }
 
 std::string sync_status::readiness_problem() const {
   if (auto stalled = liveness_problem(); !stalled.empty())
     return stalled;
-  const std::scoped_lock lock(mutex_);
-  return problem_;
+  return last_report_.load()->problem;
 }
 
 std::string sync_status::liveness_problem() const {
-  const std::scoped_lock lock(mutex_);
-  return actors::steady_now() - reported_at_ < loop_stall_timeout ? "" : "the sync's loop is stuck";
+  return actors::steady_now() - last_report_.load()->time < loop_stall_timeout
+             ? ""
+             : "the sync's loop is stuck";
 }
 
 }  // namespace troupe::agent::kubernetes_sync

@@ -4,10 +4,10 @@
 #include <chrono>
 #include <cstddef>
 #include <memory>
-#include <mutex>
 #include <string>
 
 #include "actors/mesh_proxy/socket_address.hpp"
+#include "actors/runtime/latest.hpp"
 #include "actors/telemetry/metrics.hpp"
 
 namespace troupe::agent::kubernetes_sync {
@@ -36,13 +36,15 @@ class sync_status {
 
  private:
   class server;
+  struct loop_report {
+    std::string problem;
+    std::chrono::steady_clock::time_point time;
+  };
 
   std::string readiness_problem() const;
   std::string liveness_problem() const;
 
-  mutable std::mutex mutex_;
-  std::string problem_;
-  std::chrono::steady_clock::time_point reported_at_;
+  actors::latest<loop_report> last_report_;
   std::unique_ptr<server> server_;
 };
 
