@@ -82,6 +82,18 @@ def test_one_crashed_survivor_is_inspected_exported_and_recovered(agents, tmp_pa
     assert read_keys(survivor) == keys and not (survivor.data_dir / "damaged").exists()
 
 
+def test_force_leave_removes_a_lost_node_that_only_the_catalog_lists(agents):
+    server = agents()
+    for node, check in (("lost", "serfHealth"), ("external", "ping")):
+        registration = {"Node": node, "Address": "127.0.0.9", "Check": {"CheckID": check, "Name": check, "Status": "critical"}}
+        assert server.put("/v1/catalog/register", registration).status == 200
+    wait_for(lambda: "troupe force-leave lost" in command(server, "status").stdout, 30)
+    assert "removed from the catalog" in command(server, "force-leave", "lost").stdout
+    for node in ("lost", "external"):
+        assert "No node found" in command(server, "force-leave", node).stderr
+    assert {each["Node"] for each in server.get("/v1/catalog/nodes").json()} == {"n1", "external"}
+
+
 def test_peers_json_keeps_the_longest_log_of_two_survivors(agents, tmp_path):
     three = three_servers(agents)
     behind, ahead, lost = three.servers.values()

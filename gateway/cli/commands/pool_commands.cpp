@@ -1,4 +1,5 @@
 // join, force-leave, keyring, keygen.
+#include <algorithm>
 #include <array>
 #include <map>
 
@@ -9,7 +10,9 @@
 #include "gateway/cli/command_context.hpp"
 #include "gateway/cli/json_text.hpp"
 #include "gateway/cli/output_format.hpp"
+#include "gateway/cli/response_check.hpp"
 #include "messages/limits/gossip.hpp"
+#include "messages/text/ascii.hpp"
 #include "messages/text/base64.hpp"
 
 namespace troupe::gateway::cli {
@@ -43,6 +46,29 @@ int join(command_context& ctx) {
   return 0;
 }
 
+// Servers that have restarted since a node failed know it only from the catalog.
+bool is_failed_outside_gossip(command_context& ctx, const std::string& node) {
+  const auto failed =
+      ctx.client.expect<object_list>("GET", "/v1/health/node/" + escape(node, false),
+                                     {{"filter", "CheckID == serfHealth and Status == critical"}});
+  if (!failed || failed->value.empty())
+    return false;
+  const auto members = ctx.client.expect<object_list>("GET", "/v1/agent/members");
+  return members && std::ranges::none_of(members->value, [&](const auto& member) {
+           return messages::folded(text_at(member, "Name")) == messages::folded(node);
+         });
+}
+
+int deregister_failed_node(command_context& ctx, const std::string& node) {
+  const auto removed =
+      ctx.client.expect("PUT", "/v1/catalog/deregister", {},
+                        boost::json::serialize(boost::json::object{{"Node", node}}));
+  if (!removed)
+    return failed_request(ctx, "Error removing the node from the catalog", removed.error());
+  ctx.out("The node is no longer a gossip member. It was removed from the catalog.\n");
+  return 0;
+}
+
 int force_leave(command_context& ctx) {
   bool prune = false;
   bool wan = false;
@@ -57,11 +83,14 @@ int force_leave(command_context& ctx) {
     query.emplace_back("prune", "1");
   if (wan)
     query.emplace_back("wan", "1");
-  const auto answer = ctx.client.expect(
-      "PUT", "/v1/agent/force-leave/" + escape(ctx.flags.rest().front(), false), query);
-  if (!answer)
-    return failed_request(ctx, "Error force leaving", answer.error());
-  return 0;
+  const auto& node = ctx.flags.rest().front();
+  const auto answer =
+      ctx.client.expect("PUT", "/v1/agent/force-leave/" + escape(node, false), query);
+  if (answer)
+    return 0;
+  if (answer.error().http_status == 500 && !wan && is_failed_outside_gossip(ctx, node))
+    return deregister_failed_node(ctx, node);
+  return failed_request(ctx, "Error force leaving", answer.error());
 }
 
 // -- keyring -------------------------------------------------------------------
@@ -205,7 +234,8 @@ std::vector<command> pool_commands() {
        "$0 join 10.0.0.1", join},
       {"force-leave", "Force a failed member into the left state", "[options] NODE",
        "Marks a failed member as left, so that the cluster stops trying to reconnect to it. A "
-       "server is also removed from the Raft configuration.",
+       "server is also removed from the Raft configuration. A failed node that only the catalog "
+       "still lists is deregistered, which also needs node:write.",
        "$0 force-leave web-3", force_leave},
       {"keyring", "Manage gossip encryption keys", "[options]",
        "Lists or changes the gossip encryption keys of all members. To rotate the key, run "
