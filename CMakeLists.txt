@@ -32,7 +32,7 @@ include(troupe_targets)
 include(precompiled)
 
 find_package(Protobuf REQUIRED)
-find_package(Boost 1.81 REQUIRED COMPONENTS json)
+find_package(Boost 1.81 CONFIG REQUIRED COMPONENTS json)
 find_package(OpenSSL REQUIRED)
 find_package(ZLIB REQUIRED)
 find_package(re2 REQUIRED)
