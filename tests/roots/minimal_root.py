@@ -3,6 +3,7 @@
 import contextlib
 import os
 import pathlib
+import re
 import shlex
 import shutil
 import subprocess
@@ -88,6 +89,12 @@ def root_with_clone(request, release):
         subprocess.run(["git", "clone", "--quiet", "--bare", "--depth=1", SOURCE.as_uri(), root.file("/srv/troupe.git")], check=True)
         root.run(f"sudo chown -R user /srv/troupe.git && git clone --depth=1 file:///srv/troupe.git '{CHECKOUT}'", HOME)
         yield root
+
+
+def assert_no_warnings(root, folder):
+    """Those of the last build in `folder`, and CMake's."""
+    output = root.run(f"cat {folder}/build.log && cmake {folder}")
+    assert not re.search("warning:|^CMake.* Warning", output, re.M), output[-5000:]
 
 
 def used_mib(path):

@@ -5,7 +5,7 @@ import re
 import subprocess
 
 import pytest
-from minimal_root import CHECKOUT, HOME, measure, root_with_clone, used_mib
+from minimal_root import CHECKOUT, HOME, assert_no_warnings, measure, root_with_clone, used_mib
 
 from faults import namespaces
 from faults.reader import PRELUDE, commands, sections
@@ -53,6 +53,7 @@ def test_first_run(root, capsys):
         measure(root, "deploy/build --install-only", online=True)
         measure(root, "deploy/run --build-only")
         print(f"build folder: {used_mib(root.file(f'{CHECKOUT}/build'))} MiB")
+    assert_no_warnings(root, "build")
     # Before the example's tools are installed, which could hide a missing dependency.
     package = root.run("deploy/package /tmp").splitlines()[-1]
     main = root.run("nm /tmp/troupe_*.debug | grep ' T main$'").splitlines()[-1].split()[0]
