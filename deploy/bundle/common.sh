@@ -4,6 +4,9 @@ deploy=$(cd "$(dirname "${BASH_SOURCE[0]}")/.." && pwd)
 work=$(mktemp -d)
 trap 'rm -rf "$work"' EXIT
 umask 022
+# For a cross-built program, deploy/package sets TROUPE_CROSS to its processor.
+tool_prefix=${TROUPE_CROSS:+$TROUPE_CROSS-linux-gnu-}
+emulator=${TROUPE_CROSS:+qemu-$TROUPE_CROSS}
 
 fail() { echo "$*" >&2; exit 1; }
 usage() { sed -n '2,/^set /s/^# \{0,1\}//p' "$0"; }
@@ -23,10 +26,10 @@ take_program() {
     chmod 755 "$program"
   else
     to=${2:-.}
-    strip --strip-debug -o "$program" "$1"  # crash reports need the function names
+    "${tool_prefix}strip" --strip-debug -o "$program" "$1"  # crash reports need the function names
   fi
   [ -d "$to" ] || fail "$to is not a directory"
-  version=$("$program" version | sed -n 's/^Revision troupe-//p') || version=
+  version=$($emulator "$program" version | sed -n 's/^Revision troupe-//p') || version=
   [ -n "$version" ] || fail "$1 is not a troupe that runs on this host"
   architecture=$(dpkg --print-architecture)
 }
@@ -34,7 +37,11 @@ take_program() {
 # The shared libraries of these programs, with the loader, one path a line.
 libraries_of() {
   local listed
-  listed=$(ldd "$@")
+  if [ -z "$emulator" ]; then
+    listed=$(ldd "$@")
+  else
+    listed=$(printf '%s\0' "$@" | xargs -0 -n 1 "$emulator" -E LD_TRACE_LOADED_OBJECTS=1)
+  fi
   if grep 'not found' <<<"$listed" >&2; then fail "install these libraries first"; fi
   sed -n 's/^\t\(.* => \)\{0,1\}\(\/.*\) (0x[0-9a-f]*)$/\2/p' <<<"$listed" | sort -u
 }

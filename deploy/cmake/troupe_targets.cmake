@@ -4,8 +4,8 @@ if(CCACHE)
   set(CMAKE_CXX_COMPILER_LAUNCHER ${CMAKE_SOURCE_DIR}/deploy/cmake/cached_compiler)
 endif()
 find_program(LLD ld.lld)
-# lld cannot do GCC's link-time optimization.
-if(LLD AND NOT CMAKE_BUILD_TYPE STREQUAL Optimized)
+# lld cannot do GCC's link-time optimization, and a cross compiler does not find it.
+if(LLD AND NOT CMAKE_BUILD_TYPE STREQUAL Optimized AND NOT CMAKE_CROSSCOMPILING)
   add_link_options(-fuse-ld=lld)
 endif()
 

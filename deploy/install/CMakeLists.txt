@@ -23,7 +23,7 @@ set(at_install [[
   file(INSTALL "@CMAKE_CURRENT_BINARY_DIR@/troupe.service" DESTINATION "${CMAKE_INSTALL_PREFIX}/lib/systemd/system")
   file(INSTALL "@CMAKE_CURRENT_SOURCE_DIR@/troupe.hcl" DESTINATION "${sysconfdir}/troupe")
   # The manual is the help of all commands.
-  execute_process(COMMAND "$<TARGET_FILE:troupe>" help -format=man
+  execute_process(COMMAND @CMAKE_CROSSCOMPILING_EMULATOR@ "$<TARGET_FILE:troupe>" help -format=man
     OUTPUT_FILE "@CMAKE_CURRENT_BINARY_DIR@/troupe.1" COMMAND_ERROR_IS_FATAL ANY)
   file(INSTALL "@CMAKE_CURRENT_BINARY_DIR@/troupe.1" DESTINATION "${CMAKE_INSTALL_PREFIX}/@CMAKE_INSTALL_MANDIR@/man1")
 ]])

@@ -64,6 +64,9 @@ def full_log(output):
         ("deploy/build --with", 2, "requires a section"),
         ("deploy/build --with tests", 2, "unknown section 'tests'"),
         ("deploy/package . --quick", 2, "unexpected arguments"),
+        ("deploy/package --arch", 2, "--arch must be arm64, not ''"),
+        ("deploy/package --arch riscv64", 2, "--arch must be arm64, not 'riscv64'"),
+        ("deploy/build --arch arm64 --with test", 2, "excludes --with"),
         ("JOBS=0 deploy/build", 2, "JOBS must be"),
         ("JOBS=2x deploy/build", 2, "JOBS must be"),
         ("WERROR=yes deploy/build", 2, "WERROR must be"),
@@ -237,3 +240,44 @@ def test_a_distribution_that_cannot_build_is_refused_before_apt_runs(checkout, o
     output = checkout.run("SKIP_PACKAGES=0 deploy/build --install-only </dev/null", status)
     assert message in output
     assert ("--target tarball" in output, (checkout.path / "ran-apt").exists()) == (status == 1, status == 0)
+
+
+@pytest.fixture
+def cross(checkout):
+    """An amd64 host that has built natively. The file `commands` lists what would change it."""
+    checkout.write("deploy/packages.txt", "[build]\ncmake\nlibcaf-dev\nlibssl-dev\nlibyaml-dev\n[arm64]\nqemu-user")
+    checkout.write("deploy/cmake/arm64.cmake", "set(CMAKE_SYSTEM_NAME Linux)")
+    installed = "cmake amd64", "libcaf-dev amd64", "libssl-dev amd64", "libyaml-dev amd64", "libyaml-dev arm64"
+    listing = "; ".join(f"echo installed {each}" for each in installed)
+    checkout.fake("dpkg-query", f"case $* in *Depends*) echo 'libcaf-core0.17 (= 1), libcaf-io0.17 (= 1)' ;; *) {listing} ;; esac")
+    checkout.fake("dpkg", "echo amd64")
+    checkout.fake("uname", "echo x86_64")
+    checkout.fake("id", "echo 1000")
+    checkout.fake("sudo", 'case $1 in install) cat >/dev/null ;; dpkg|env) echo "$*" >>commands ;; esac')
+    checkout.fake("apt-get", 'echo "E: no $2"; exit 100')
+    return checkout
+
+
+def test_a_cross_build_installs_only_missing_arm64_libraries_and_downloads_caf(cross):
+    assert cross.run("SKIP_PACKAGES=0 deploy/build --install-only") == ""
+    output = cross.run("SKIP_PACKAGES=0 deploy/build --arch arm64", 1)
+    add, update, install = cross.run("cat commands").splitlines()
+    assert add == "dpkg --add-architecture arm64" and " update " in update
+    assert install.endswith("--no-remove install --no-install-recommends libssl-dev:arm64 qemu-user")
+    assert "Downloading libcaf-core0.17:arm64 failed:\nE: no libcaf-core0.17:arm64\n" in output
+
+
+@pytest.mark.parametrize(
+    ("machine", "options", "folder"),
+    [
+        ("x86_64", "--arch arm64", "build/optimized/arm64"),
+        ("x86_64", "--arch arm64 --quick", "build/arm64"),
+        ("x86_64", "--quick --arch arm64", "build/arm64"),
+        ("aarch64", "--quick --arch arm64", "build"),
+    ],
+)
+def test_a_cross_build_has_its_own_folder_and_toolchain(cross, machine, options, folder):
+    cross.fake("uname", f"echo {machine}")
+    cross.write("step", "exit 1")
+    assert f"/{folder}/failed.log" in cross.run(f"deploy/package {options}", 1)
+    assert ("arm64.cmake" in (cross.path / folder / "CMakeCache.txt").read_text()) == (machine == "x86_64")
