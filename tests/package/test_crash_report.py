@@ -14,13 +14,13 @@ FUNCTION = "troupe::gateway::serve_profile"
 WRITE_TO_ADDRESS_0 = {"x86_64": "88042500000000", "aarch64": "000080d2000000f9"}
 
 
-def plant_fault(program):
+def plant_fault(program, machine):
     """Overwrites the function's first instruction."""
     address = int(re.search(r"^(\w+) [tT] _ZN6troupe7gateway13serve_profileE\w+$", run("nm", "--no-sort", program), re.M)[1], 16)
     start, offset = re.search(r" \.text +PROGBITS +(\w+) (\w+)", run("readelf", "--wide", "--sections", program)).groups()
     with open(program, "r+b") as file:
         file.seek(address - int(start, 16) + int(offset, 16))
-        file.write(bytes.fromhex(WRITE_TO_ADDRESS_0[platform.machine()]))
+        file.write(bytes.fromhex(WRITE_TO_ADDRESS_0[machine]))
 
 
 def from_package(package, to):
@@ -38,7 +38,7 @@ def from_tarball(package, to):
 @pytest.mark.parametrize("unpack", [from_package, from_tarball])
 def test_the_report_names_the_faulting_function(package, tmp_path, unpack):
     command, program, folder = unpack(package, tmp_path)
-    plant_fault(program)
+    plant_fault(program, platform.machine())
     server = agent(binary=command)
     try:
         program.unlink()  # as an upgrade does

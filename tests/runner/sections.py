@@ -24,6 +24,7 @@ RELEASE = [
     "sanitize-address",
     "sanitize-thread",
     *ROOTS,
+    "arm64",
     "dockerfile",
 ]
 
@@ -177,6 +178,7 @@ def release_jobs(slots, seed):
         part("soak", "soak", ""),
         *sanitize_jobs(SANITIZERS, [], slots),
         *(part(root, "roots/test_first_run.py", root, timeout=7200, needs=("prepare python",), isolate=False) for root in ROOTS),
+        part("arm64", "roots/test_arm64.py", "", timeout=7200, isolate=False),
         part("dockerfile", "package/test_image.py", "", timeout=7200, needs=image_tools, isolate=False, environment={"DOCKERFILE": "1"}),
     ]
 

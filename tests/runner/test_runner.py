@@ -235,6 +235,7 @@ raise SystemExit(main.run([jobs.Job(section="a", arguments=command, live=True)],
         ("--release previous consul full-size", "troupe test_programs unit_tests sanitized_tests", True),
         ("--release --skip full-size", "0.10.0 0.11.0 0.12.0 troupe test_programs sanitize-address sanitize-thread instrumented CAF", True),
         ("--release debian13", "", True),
+        ("--release arm64", "troupe", True),
     ],
 )
 def test_only_what_is_needed_is_built(monkeypatch, arguments, builds, strict):
