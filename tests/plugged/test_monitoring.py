@@ -42,7 +42,7 @@ def test_every_rule_fires_only_in_trouble_and_links_to_the_manual():
     assert len(links) == len(names)
     for page, anchor in links:
         headings = re.findall(r"^#+ (.*)", (REPOSITORY / page).read_text(), re.M)
-        assert not anchor or anchor in [heading.lower().replace(" ", "-") for heading in headings], (page, anchor)
+        assert not anchor or anchor in [heading.lower().rstrip("?").replace(" ", "-") for heading in headings], (page, anchor)
 
 
 class Prometheus:
