@@ -50,7 +50,7 @@ def test_a_mistake_fails_a_reload_and_keeps_the_old_agent_through_an_upgrade(hos
 
     write(host, "/etc/troupe/more.hcl", "bogus = 1")
     assert host.run("systemctl reload troupe").returncode != 0
-    wait_for(lambda: "bogus" in succeeds(host, "journalctl -u troupe | grep 'Error reloading' || true"), every=0.2)
+    wait_for(lambda: host.run("journalctl --identifier=sh | grep bogus").returncode == 0, every=0.2)
     succeeds(host, "systemctl is-active troupe && rm /etc/troupe/more.hcl && systemctl reload troupe")
 
 

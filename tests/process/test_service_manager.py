@@ -1,5 +1,6 @@
 """What a service manager is told: by systemd's protocol, a datagram for each change."""
 import contextlib
+import functools
 import signal
 import socket
 import subprocess
@@ -90,7 +91,9 @@ def test_a_reload_by_signal_fails_without_an_agent():
     # An empty $MAINPID must not fall back to HTTP, and 0 or -1 would signal many processes.
     for pid in ("", "0", "-1", "1x", "99999999999"):
         assert "-pid must be a process ID" in reload_by_signal(pid).stderr
-    with subprocess.Popen(["sleep", "60"]) as other, ThreadPoolExecutor() as pool:
+    # Under nohup, it would inherit an ignored SIGHUP.
+    restore = functools.partial(signal.signal, signal.SIGHUP, signal.SIG_DFL)
+    with subprocess.Popen(["sleep", "60"], preexec_fn=restore) as other, ThreadPoolExecutor() as pool:
         pool.submit(other.wait)
         assert "has exited" in reload_by_signal(other.pid).stderr
     assert "No such process" in reload_by_signal(other.pid).stderr
