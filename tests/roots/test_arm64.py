@@ -95,7 +95,7 @@ def test_the_package_is_complete(installed):
     for program in PROGRAMS:
         headers = output(f"readelf --wide --file-header --sections --dynamic /usr/bin/{program}")
         assert "AArch64" in headers and ".debug_" not in headers and "RUNPATH" not in headers
-    assert "Usage" in output("qemu-aarch64 /usr/bin/troupe-gossip-scale -help")
+    assert "usage:" in output("qemu-aarch64 /usr/bin/troupe-gossip-scale -help")
     assert "agent" in output("zcat /usr/share/man/man1/troupe.1.gz")
     libraries = re.findall(r"\t(\S+) =>", output("qemu-aarch64 -E LD_TRACE_LOADED_OBJECTS=1 /usr/bin/troupe"))
     assert_covered(installed.file("/usr/share/doc/troupe"), libraries)
