@@ -21,6 +21,14 @@ constexpr unsigned hello_and_response =
     SSL_EXT_CLIENT_HELLO | SSL_EXT_TLS1_2_SERVER_HELLO | SSL_EXT_TLS1_3_ENCRYPTED_EXTENSIONS;
 constexpr std::size_t spiffe_id_bytes = 2'048;  // the standard's limit; a peer's CA signs anything
 
+std::int64_t session_start_unix_s(const SSL_SESSION* session) {
+#if OPENSSL_VERSION_PREREQ(3, 3)
+  return SSL_SESSION_get_time_ex(session);
+#else
+  return SSL_SESSION_get_time(session);
+#endif
+}
+
 // What a full handshake has verified. It stays with the session, for those that resume it.
 struct verified_chain {
   std::int64_t expiry_unix_s = 0;  // the earliest
@@ -123,7 +131,7 @@ mesh_tls_session::mesh_tls_session(std::shared_ptr<mesh_tls_context> context, by
   auto* session = kept->second.get();
   const auto now = now_unix_s();
   if (now < verified_chain::of(session).expiry_unix_s &&
-      now < SSL_SESSION_get_time(session) + session_lifetime_s) {
+      now < session_start_unix_s(session) + session_lifetime_s) {
     // A copy, since OpenSSL spends a TLS 1.3 session on its first use.
     const mesh_tls_context::session_pointer copy(SSL_SESSION_dup(session), SSL_SESSION_free);
     SSL_set_session(ssl_, copy.get());

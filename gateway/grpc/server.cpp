@@ -91,22 +91,24 @@ class undecided_stream final : public actors::net::byte_stream {
   bool holds_unread() const override { return false; }
 };
 
+connection_context make_connection_context(actors::io_thread& thread,
+                                           keepalive_settings keepalive) {
+  auto& metrics = actors::process_metrics();
+  auto& open =
+      metrics.gauge({"grpc.server.connections"}, "Open connections to the gRPC listeners.");
+  session_context sessions;
+  sessions.streams = &metrics.gauge({"grpc.server.streams"}, "Open gRPC calls.");
+  sessions.calls = &metrics.counter({"grpc.server.request.count"}, "gRPC calls received.");
+  return {thread.context(), keepalive, std::move(sessions), open};
+}
+
 }  // namespace
 
 struct server::parts {
   parts(actors::io_thread& thread, keepalive_settings keepalive, socket_file_rights of_files)
       : home(thread),
         rights(std::move(of_files)),
-        context{thread.context(),
-                keepalive,
-                {},
-                actors::process_metrics().gauge({"grpc.server.connections"},
-                                                "Open connections to the gRPC listeners.")} {
-    context.sessions.streams =
-        &actors::process_metrics().gauge({"grpc.server.streams"}, "Open gRPC calls.");
-    context.sessions.calls =
-        &actors::process_metrics().counter({"grpc.server.request.count"}, "gRPC calls received.");
-  }
+        context(make_connection_context(thread, keepalive)) {}
 
   actors::net::listener_settings settings_of(const actors::net::stream_maker& make_stream) {
     return {.connections_max = connections_allowed(),

@@ -54,7 +54,8 @@ class upstream_cluster_builder {
       : config_(config), upstream_(upstream), protocol_(protocol_of(upstream)), out_(out) {}
 
   m::result<void> add_custom(cluster_message cluster) {
-    const auto& target = target_of(upstream_, default_target_id(upstream_));
+    const auto id = default_target_id(upstream_);
+    const auto& target = target_of(upstream_, id);
     if (const auto& eds = cluster.eds_cluster_config(); eds.eds_config().has_ads())
       add_endpoints(eds.service_name().empty() ? cluster.name() : eds.service_name(), target, out_);
     return add_with_mtls(cluster, target);
