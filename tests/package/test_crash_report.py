@@ -11,7 +11,10 @@ from package.containers import run
 from support.agent import agent
 
 FUNCTION = "troupe::gateway::serve_profile"
-WRITE_TO_ADDRESS_0 = {"x86_64": "88042500000000", "aarch64": "000080d2000000f9"}
+# One instruction each: at a second one, the unwind tables would describe a prologue that has not run.
+# x86-64 writes to address 0. arm64 has no absolute addressing, and writes to its return address.
+INVALID_WRITE = {"x86_64": "88042500000000", "aarch64": "df0300f9"}
+FAULT_ADDRESS = {"x86_64": "0x0", "aarch64": "0x[1-9a-f][0-9a-f]+"}
 
 
 def plant_fault(program, machine):
@@ -20,7 +23,7 @@ def plant_fault(program, machine):
     start, offset = re.search(r" \.text +PROGBITS +(\w+) (\w+)", run("readelf", "--wide", "--sections", program)).groups()
     with open(program, "r+b") as file:
         file.seek(address - int(start, 16) + int(offset, 16))
-        file.write(bytes.fromhex(WRITE_TO_ADDRESS_0[machine]))
+        file.write(bytes.fromhex(INVALID_WRITE[machine]))
 
 
 def from_package(package, to):
@@ -48,7 +51,7 @@ def test_the_report_names_the_faulting_function(package, tmp_path, unpack):
         (report,) = (each.read_text() for each in server.data_dir.glob("crashes/*"))
     finally:
         server.close()
-    assert "Fault address: 0x0 " in report
+    assert re.search(f"Fault address: {FAULT_ADDRESS[platform.machine()]} ", report)
     frames = re.findall(r"#\d+ troupe\+(\w+) (.*)", report)
     assert frames[0][1] == FUNCTION and len(frames) > 3, report
     symbols = folder / f"troupe_{re.search('Build ID: (.*)', report)[1]}.debug"
