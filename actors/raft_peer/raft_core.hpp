@@ -197,6 +197,7 @@ class raft_core {
   // When a message of the current leader last came.
   time_point last_leader_contact() const { return last_leader_contact_; }
   const messages::RaftConfiguration& configuration() const { return servers_.latest(); }
+  const messages::RaftServer* find_server(const std::string& id) const { return servers_.find(id); }
   messages::log_index configuration_index() const { return servers_.latest_index(); }
   // A snapshot is being put in place of log and state: nothing of either may be used.
   bool is_installing() const { return receiving_ && receiving_->installs; }

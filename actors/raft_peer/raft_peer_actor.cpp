@@ -146,6 +146,7 @@ void raft_peer_state::on_raft_message(const m::RaftMessage& message) {
   const auto at = now();
   replication_->observe(message, *core_, at);
   core_->receive(message, at);
+  note_sender_address(message);
   if (const auto& sent = message.append_entries();
       message.has_append_entries() && sent.term() == core_->status().term.value) {
     // A new leader knows what is committed only once an entry of its own term is.
@@ -170,11 +171,10 @@ m::RaftStatus raft_peer_state::on_status_query() {
   *status.mutable_configuration() = core_->configuration();
   if (known.leader) {
     status.set_leader_id(known.leader->value);
-    for (const auto& server : core_->configuration().servers()) {
-      if (server.id() == known.leader->value)
-        status.set_leader_address(server.address());
-    }
+    if (const auto* server = core_->find_server(known.leader->value))
+      status.set_leader_address(server->address());
   }
+  *status.mutable_announced() = announced_;
   status.set_is_leader(known.role == role_name::leader);
   status.set_role(to_text(known.role));
   status.set_stopping(needs_->shared->is_stopping());
@@ -382,6 +382,8 @@ void raft_peer_state::publish() {
     fail_proposals_after(core_->is_disk_stalled(now()) ? committed_ : status.commit_index);
   if (status.term == published_.term && leads == was_leader && status.leader == published_.leader)
     return;
+  if (status.leader && status.leader->value != announced_.id())
+    announced_.Clear();
   lag_ = {};
   is_leader_unreachable_ = false;
   needs_->shared->set_behind(false);

@@ -149,6 +149,7 @@ struct raft_peer_state {
   bool is_admitted(const m::RaftMessage& message);
   void reject(const m::RaftMessage& message, const std::string& why);
   void send(m::RaftMessage&& message);
+  void note_sender_address(const m::RaftMessage& message);
   void update_identity();
   void save_identity();
   void describe_cluster(m::RaftStatus& status) const;
@@ -235,7 +236,8 @@ struct raft_peer_state {
   counter_metric* rejected_messages_ = nullptr;
 
   std::vector<caf::actor> subscribers_;
-  apply_lag lag_;  // behind the current leader
+  m::RaftServer announced_;  // as in RaftStatus
+  apply_lag lag_;            // behind the current leader
   state_age age_;
   bool is_sole_and_current_ = false;  // the only voter, with nothing to apply
   raft_status published_;

@@ -81,7 +81,27 @@ void raft_peer_state::reject(const m::RaftMessage& message, const std::string& w
 void raft_peer_state::send(m::RaftMessage&& message) {
   message.set_cluster_id(needs_->identity.id);
   message.set_generation(needs_->identity.generation);
+  if (message.has_append_entries() || message.has_install_snapshot() ||
+      message.has_request_vote()) {
+    if (const auto* own = core_->find_server(needs_->options.self.value))
+      message.set_sender_address(own->address());
+  }
   needs_->send_to_server(std::move(message));
+}
+
+// A sender takes the address from its own log, so it counts only if that log is the newer one.
+void raft_peer_state::note_sender_address(const m::RaftMessage& message) {
+  if (message.sender_address().empty())
+    return;
+  const auto own = core_->status();
+  const auto& vote = message.request_vote();
+  const bool is_newer = own.leader ? own.leader->value == message.from()
+                                   : std::pair(vote.last_log_term(), vote.last_log_index()) >
+                                         std::pair(own.last.term.value, own.last.index.value);
+  if (!is_newer)
+    return;
+  announced_.set_id(message.from());
+  announced_.set_address(message.sender_address());
 }
 
 void raft_peer_state::update_identity() {

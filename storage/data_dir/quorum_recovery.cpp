@@ -18,8 +18,8 @@ using messages::result;
 namespace {
 
 // Added to the term of the last entry. The same step on every survivor keeps the order of their
-// logs, so the most complete one still wins. It is large so that the new entry cannot have the
-// index and term of a real one on another survivor.
+// logs, so the most complete one of a majority still wins. It is large so that the new entry cannot
+// have the index and term of a real one on another survivor.
 constexpr std::uint64_t recovery_term_step = 1000;
 
 // peers.json has no node names.

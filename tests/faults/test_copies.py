@@ -11,6 +11,7 @@ from faults.chaos.api import Api, retry
 from faults.chaos.injection import dropping
 from support.agent import wait_for
 from support.problems import problem
+from support.recovery import wait_for_own_state
 
 
 @pytest.mark.safety
@@ -46,6 +47,12 @@ def voters_at(server):
     return {row["Address"].partition(":")[0] for row in retry([server], "GET", "/v1/operator/raft/configuration").json()["Servers"]}
 
 
+def write_peers(servers):
+    voters = [{"id": (server.disk / "data/node-id").read_text(), "address": f"{server.address}:8300"} for server in servers]
+    for server in servers:
+        (server.disk / "data/raft/peers.json").write_text(json.dumps(voters))
+
+
 def three_copies(start_datacenter):
     datacenter = start_datacenter(clients=3, **PLAIN)
     originals, copies = datacenter.nodes[:3], datacenter.nodes[3:]
@@ -65,11 +72,10 @@ def three_copies(start_datacenter):
 @pytest.mark.parametrize("is_recovered", [False, True])
 def test_copies_that_start_without_a_network_stop_once_they_reach_the_originals(start_datacenter, is_recovered):
     originals, copies = three_copies(start_datacenter)
-    voters = [{"id": (copy.disk / "data/node-id").read_text(), "address": f"{copy.address}:8300"} for copy in copies]
+    if is_recovered:
+        write_peers(copies)
     with contextlib.ExitStack() as rules:
         for copy in copies:
-            if is_recovered:
-                (copy.disk / "data/raft/peers.json").write_text(json.dumps(voters))
             rules.enter_context(dropping(copy, f"ip saddr {{ {', '.join(each.address for each in originals)} }}"))
             copy.start()
         for copy in copies:
@@ -80,6 +86,35 @@ def test_copies_that_start_without_a_network_stop_once_they_reach_the_originals(
     copies[0].start()
     assert copies[0].expect_end(30) == 1
     assert voters_at(originals[1]) == {each.address for each in originals}
+
+
+@pytest.mark.safety
+@pytest.mark.parametrize("starts_first", [True, False])
+def test_unequal_survivors_on_new_hosts_catch_up_without_gossip(start_datacenter, starts_first):
+    """Those that are behind replay the former addresses. The most complete one refetches everything if it misses the election."""
+    former, moved = three_copies(start_datacenter)
+    complete = moved[0]
+    for number in range(20):  # more than one Raft message holds
+        retry(former[:1], "PUT", f"/v1/kv/later/{number}", "x" * 400_000, timeout=10)
+    wait_for_own_state(former[0], lambda: True)
+    for server in former:
+        server.kill()
+    complete.wipe()
+    shutil.copytree(former[0].disk / "data", complete.disk / "data")
+    write_peers(moved)
+
+    *majority, last = moved if starts_first else reversed(moved)
+    for server in majority:
+        server.start()
+    retry(majority, "PUT", "/v1/kv/after")
+    last.start()
+    retry([last], "GET", "/v1/kv/after")
+    if not starts_first:
+        wait_for_own_state(last, lambda: True)  # it does not vote while it refetches
+    majority[0].kill()
+    retry([last], "PUT", "/v1/kv/needs-its-vote")
+    assert len(retry([last], "GET", "/v1/kv/?keys").json()) == (23 if starts_first else 3)
+    assert (complete.disk / "data/damaged").exists() != starts_first
 
 
 @pytest.mark.safety

@@ -39,6 +39,19 @@ constexpr auto new_id_wait = std::chrono::seconds(1);
 constexpr auto candidate_timeout = std::chrono::seconds(3);
 constexpr auto unfit_retry_interval = std::chrono::milliseconds(1000);
 
+// A server responds on its own connection. While it catches up, its configuration may lack the
+// sender or have a former address, and after a recovery on new hosts gossip may not know it either.
+m::RaftConfiguration with_announced_address(const m::RaftStatus& raft) {
+  auto configuration = raft.configuration();
+  auto& servers = *configuration.mutable_servers();
+  const auto found = std::ranges::find(servers, raft.announced().id(), &m::RaftServer::id);
+  if (found != servers.end())
+    found->set_address(raft.announced().address());
+  else if (!raft.announced().id().empty())
+    *servers.Add() = raft.announced();
+  return configuration;
+}
+
 class server_keeper_state {
  public:
   using pointer = server_keeper_actor::stateful_pointer<server_keeper_state>;
@@ -90,7 +103,7 @@ class server_keeper_state {
     self_->request(needs_.raft_peer, caf::infinite, as_this_node<m::RaftStatusQuery>())
         .then(
             [this](const m::RaftStatus& raft) {
-              tell_links_of(raft.configuration());
+              tell_links_of(with_announced_address(raft));
               act_on(raft);
             },
             [this](const caf::error&) { looked(); });
