@@ -8,6 +8,7 @@ from package.test_package import installation, succeeds
 from support.agent import wait_for
 
 UPGRADE = "dpkg -i troupe_*.deb"
+CONFIGURE = "dpkg-reconfigure troupe"  # an upgrade without the unpacking
 DROP_INS = "/etc/systemd/system/troupe.service.d"
 CLEAN = f"systemctl stop troupe peer; apt-get purge -y troupe; rm -rf /etc/troupe {DROP_INS} /usr/sbin/policy-rc.d"
 
@@ -52,6 +53,48 @@ def test_a_mistake_fails_a_reload_and_keeps_the_old_agent_through_an_upgrade(hos
     assert host.run("systemctl reload troupe").returncode != 0
     wait_for(lambda: host.run("journalctl --identifier=sh | grep bogus").returncode == 0, every=0.2)
     succeeds(host, "systemctl is-active troupe && rm /etc/troupe/more.hcl && systemctl reload troupe")
+
+
+def test_an_upgrade_keeps_the_old_agent_if_the_sandbox_or_the_unit_would_stop_the_new_one(host):
+    settings, drop_in = "/etc/troupe/more.hcl", f"{DROP_INS}/more.conf"
+    before = agent_pid(host)
+    for file, text, cause in [
+        (settings, 'log_file = "/var/log/troupe.log"', "log_file: cannot write"),
+        (settings, 'pid_file = "/run/troupe.pid"', "pid_file: cannot write"),
+        (settings, 'addresses { http = "unix:///run/http.sock" }', "cannot listen on unix:///run/http.sock"),
+        (settings, 'addresses { http = "unix:///run/troupe/h" }\nunix_sockets { group = "adm" }', "SupplementaryGroups"),
+        ("/etc/troupe/z.hcl", 'data_dir = "/srv/troupe"', "data_dir: cannot write"),
+        (drop_in, "[Service]\nExecStartPre=/usr/local/bin/none", "runs /usr/local/bin/none"),
+        (drop_in, "[Service]\nExecStart=/usr/bin/troupe agent -dev", "invalid setting"),
+        (drop_in, "[Unit]\nConditionPathExists=/none", "A condition of the unit"),
+        (drop_in, "[Unit]\nAssertPathExists=/none", "journalctl -u troupe-validate"),
+    ]:
+        write(host, file, text)
+        output = succeeds(host, f"{CONFIGURE} && rm {file} && systemctl daemon-reload")
+        assert "old agent keeps running" in output and cause in output and agent_pid(host) == before, output
+
+    write(host, drop_in, "[Service]\nExecStartPre=/bin/sh -c 'exit 2'")
+    assert "failed to start" in succeeds(host, CONFIGURE)
+
+
+def test_an_upgrade_accepts_credentials_specifiers_and_paths_that_a_drop_in_allows(host):
+    write(host, "/root/token", "secret", 600)
+    unit = ["[Unit]", "ConditionPathExists=/etc/%N", "[Service]", "LoadCredential=token:/root/token", "LogsDirectory=%p"]
+    unit += [
+        "SupplementaryGroups=adm",
+        "ExecStartPre=-/none",
+        "ExecStartPre=true",
+        "ExecStart=",
+        "ExecStart=troupe agent -config-dir=/etc/%N",
+    ]
+    write(host, f"{DROP_INS}/more.conf", "\n".join(unit))
+    settings = {"log_file": "/var/log/troupe/", "pid_file": "/run/troupe/pid", "unix_sockets": {"group": "adm"}}
+    settings["addresses"] = {"http": "127.0.0.1 unix:///run/troupe/http.sock"}
+    settings["acl"] = {"tokens": {"agent": {"file": "/run/credentials/troupe.service/token"}}}
+    write(host, "/etc/troupe/more.json", json.dumps(settings))
+    for _ in ("before the settings apply", "afterwards"):
+        restarted, output = upgrade(host)
+        assert restarted and "WARNING" not in output, output
 
 
 def test_an_upgrade_validates_with_the_flags_and_variables_of_the_unit(host):

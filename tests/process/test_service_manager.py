@@ -107,10 +107,14 @@ def test_validating_leaves_a_running_agent_alone(agents, tmp_path):
         return subprocess.run([*agent.command, *flags], env=environment, capture_output=True, text=True, timeout=60)
 
     assert validate(f"-log-file={tmp_path}/log", f"-pid-file={tmp_path}/pid").returncode == 0
+    assert validate(f"-data-dir={tmp_path}/new/data", f'-hcl=addresses {{ http = "unix://{tmp_path}/s" }}').returncode == 0
     assert not list(tmp_path.iterdir())
     for flag, cause in [
         ("-hcl=bogus = 1", "bogus"),
         (f"-log-file={tmp_path}/none/log", "does not exist"),
+        ("-data-dir=/dev/null/data", "data_dir"),
+        (f'-hcl=addresses {{ http = "unix://{tmp_path}/none/s" }}', "ports.http: cannot listen"),
+        ('-hcl=addresses { http = "192.0.2.1" }', "ports.http: cannot listen on 192.0.2.1"),
         ('-hcl=check { name = "c", args = ["true"], interval = "1s" }', "cripts are disabled"),
     ]:
         done = validate(flag)

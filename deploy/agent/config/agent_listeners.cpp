@@ -15,20 +15,6 @@
 
 namespace troupe::agent {
 
-namespace {
-
-constexpr std::string_view unix_prefix = "unix://";
-
-struct planned_listener {
-  std::string_view name;  // in `ports`
-  std::string address;
-  std::int32_t port;
-  bool is_open;  // a TLS port without a certificate is not
-
-  bool is_unix() const { return address.starts_with(unix_prefix); }
-  bool is_ipv6() const { return address.find(':') != std::string::npos; }
-};
-
 std::vector<planned_listener> planned_listeners(const agent_config& config) {
   std::vector<planned_listener> all;
   const auto add = [&](std::string_view name, const std::vector<std::string>& addresses,
@@ -51,12 +37,16 @@ std::vector<planned_listener> planned_listeners(const agent_config& config) {
   add("grpc", at.grpc, ports.grpc, true);
   auto grpc_tls = at.grpc_tls;
   if (!has_grpc_certificate(config))  // peers have no use for a socket file
-    std::erase_if(grpc_tls, [](const auto& address) { return address.starts_with(unix_prefix); });
+    std::erase_if(grpc_tls, [](const auto& address) {
+      return address.starts_with(planned_listener::unix_prefix);
+    });
   add("grpc_tls", grpc_tls, ports.grpc_tls, true);
   add("dns", at.dns, ports.dns, true);
   add("dns_tls", at.dns, ports.dns_tls, enrolls || !config.resolved_tls.dns.cert_file.empty());
   return all;
 }
+
+namespace {
 
 enum class overlap : std::uint8_t { none, possible, certain };
 
@@ -98,7 +88,7 @@ std::vector<std::string> listener_conflicts(const agent_config& config, overlap 
 
 std::string unix_socket_fault(const planned_listener& one, const std::string& mode) {
   constexpr auto path_bytes_max = sizeof(sockaddr_un::sun_path) - 1;
-  const auto path_bytes = one.address.size() - unix_prefix.size();
+  const auto path_bytes = one.unix_path().size();
   if (one.name != "http" && !one.name.starts_with("grpc"))
     return fmt::format(
         "ports.{} cannot listen on the Unix socket {}: only addresses.http, grpc and grpc_tls "

@@ -20,6 +20,7 @@
 #include "deploy/agent/node/consul_state.hpp"
 #include "deploy/agent/node/dns_front.hpp"
 #include "deploy/agent/node/gossip_pools.hpp"
+#include "deploy/agent/node/host_checks.hpp"
 #include "deploy/agent/node/prober_factory.hpp"
 #include "deploy/agent/node/snapshot_stores.hpp"
 #include "messages/ca/authority.hpp"
@@ -215,7 +216,7 @@ result<void> preflight_start(agent_config config) {
   }
   if (!config.warnings.empty())
     return messages::failure{messages::errc::bad_request, config.warnings.front()};
-  return {};
+  return check_host_access(config);
 }
 
 result<void> preflight_lists(agent_config config) {
