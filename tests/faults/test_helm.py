@@ -285,3 +285,11 @@ def test_alerts_follow_the_values(kubernetes):  # noqa: F811
         assert f"(consul_snapshots_last_good) > {seconds}\n" in rendered and f"more than {text} old" in rendered
     assert "(consul_autopilot_failure_tolerance) == 0" in rules()
     assert '(consul_autopilot_failure_tolerance{dc!="dc1"}) == 0' in rules("server.replicas=1")
+    assert rules("server.extraConfig.telemetry.metrics_prefix=my.mesh") == rules().replace("consul_", "my_mesh_")
+
+
+def test_the_sync_can_be_paused_and_keeps_the_port_of_its_probes(kubernetes):  # noqa: F811
+    release = Release(kubernetes, "paused")
+    release.refuses("the probes use port 9102", "syncCatalog.enabled=true", "syncCatalog.extraArgs={-metrics-addr=:9000}")
+    release.apply("syncCatalog.enabled=true", "syncCatalog.replicas=0")
+    assert release.workloads()[-1]["spec"]["replicas"] == 0

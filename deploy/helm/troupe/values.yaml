@@ -62,6 +62,7 @@ server:
   # To remove one, lower -min-quorum by one, then this. Delete its claim, and wait for `troupe operator raft list-peers` to drop it.
   # Going below three is refused.
   replicas: 3
+  # Kubernetes refuses a change of these two. To grow a volume, edit its claim.
   storage:
     size: 10Gi
     className: ""  # default: the cluster's
@@ -186,6 +187,7 @@ monitoring:
   podMonitor: false  # agents get job="troupe", and the catalog sync job="troupe-sync"
   # TroupeBackupTooOld allows two of backups.interval, and at least 10 minutes.
   # TroupeNoFailureTolerance leaves this datacenter out if it has fewer than three servers.
+  # The rules use the servers' telemetry.metrics_prefix, so give the clients the same one.
   alertRules: false
   labels: {}  # by which your Prometheus selects both
   runbookURL: ""  # of a copy of the repository, to which deploy/docs/... is appended

@@ -66,6 +66,9 @@ spec:
   {{- /* So few servers never tolerate a failure. */}}
   {{- $rules = replace "(consul_autopilot_failure_tolerance)" (printf "(consul_autopilot_failure_tolerance{dc!=%q})" $v.datacenter) $rules }}
 {{- end }}
+{{- with ($v.server.extraConfig.telemetry).metrics_prefix }}
+  {{- $rules = regexReplaceAllLiteral `\bconsul_` $rules (printf "%s_" (regexReplaceAll `\W` . "_")) }}
+{{- end }}
 ---
 apiVersion: monitoring.coreos.com/v1
 kind: PrometheusRule

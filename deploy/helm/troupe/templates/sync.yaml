@@ -26,7 +26,7 @@ kind: Deployment
 metadata:
   {{- $metadata | nindent 2 }}
 spec:
-  replicas: {{ $own.replicas | default 2 }}
+  replicas: {{ dig "replicas" 2 $own }}
   {{- $labels := include "troupe.syncSelector" . | fromYaml }}
   selector:
     matchLabels: {{ toJson $labels }}
@@ -64,6 +64,9 @@ spec:
             - -metrics-addr=:9102
             {{- end }}
             {{- range $own.extraArgs }}
+            {{- if regexMatch "^--?metrics-addr(=|$)" . }}
+              {{- fail "syncCatalog.extraArgs cannot set -metrics-addr: the probes use port 9102" }}
+            {{- end }}
             - {{ quote . }}
             {{- end }}
           {{- with $own.extraEnv }}
