@@ -13,15 +13,6 @@ using storage::service_table;
 // This runs every second, and others may write under the prefix too.
 constexpr int sync_keys_read_max = 1000;
 
-// Empty: the key is no lock.
-std::string node_of_lock(std::string_view key) {
-  key.remove_prefix(m::kubernetes_sync::lock_key_prefix.size());
-  if (!key.ends_with(m::kubernetes_sync::lock_key_suffix))
-    return {};
-  key.remove_suffix(m::kubernetes_sync::lock_key_suffix.size());
-  return std::string(key);
-}
-
 }  // namespace
 
 std::vector<sync_lock> read_sync_locks(const storage::read_transaction& txn) {
@@ -29,7 +20,7 @@ std::vector<sync_lock> read_sync_locks(const storage::read_transaction& txn) {
   const std::string prefix(m::kubernetes_sync::lock_key_prefix);
   auto rows = txn.scan<storage::kv_table>(prefix);
   for (int count = 0; count < sync_keys_read_max && rows.next(); ++count) {
-    const auto node = node_of_lock(rows.key());
+    const std::string node(m::kubernetes_sync::node_of_lock(rows.key()));
     if (node.empty() || !txn.contains<storage::node_table>(storage::node_table::key(node)))
       continue;
     const auto entry = rows.value();

@@ -1,4 +1,4 @@
-// Finds the Kubernetes syncs whose heartbeats have stopped. Pure.
+// Finds the Kubernetes syncs whose heartbeats have stopped, or report refused writes. Pure.
 #pragma once
 
 #include <map>

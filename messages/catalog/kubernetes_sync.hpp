@@ -18,6 +18,16 @@ inline constexpr std::string_view lock_key_prefix = "troupe/sync/";
 inline constexpr std::string_view lock_key_suffix = "/.lock";
 // The value is an RFC 3339 time, or this. It is empty under a replica that sends no heartbeats.
 inline constexpr std::string_view no_heartbeat_yet = "none";
+// Follows the time while the node has instances that the sync cannot read or update.
+inline constexpr std::string_view incomplete_suffix = " incomplete";
+
+// Empty: the key is not a sync's lock.
+constexpr std::string_view node_of_lock(std::string_view key) {
+  if (!key.starts_with(lock_key_prefix))
+    return {};
+  key.remove_prefix(lock_key_prefix.size());
+  return key.ends_with(lock_key_suffix) ? key.substr(0, key.size() - lock_key_suffix.size()) : "";
+}
 
 inline constexpr std::chrono::seconds heartbeat_interval{5};
 inline constexpr std::chrono::seconds session_ttl{10};

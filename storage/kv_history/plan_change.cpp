@@ -43,7 +43,8 @@ result<past_values> wanted_by_entries(const transaction& txn, const KvApply& cha
     return wanted;
   const auto given = wanted.size();
   for (auto rows = txn.scan<kv_table>(change.scope().name()); rows.next();) {
-    wanted.try_emplace(std::string(rows.key()));
+    if (!is_never_tracked(rows.key()))
+      wanted.try_emplace(std::string(rows.key()));
     if (wanted.size() - given > messages::limits::kv_change_keys_max)
       return too_many_changed_keys();
   }
@@ -57,7 +58,7 @@ bool empties_prefix(const transaction& txn, const std::string& prefix, const KvP
     return false;
   auto left = all.size();
   for (auto rows = txn.scan<kv_table>(prefix); left >= 0 && rows.next();)
-    --left;
+    left -= is_never_tracked(rows.key()) ? 0 : 1;
   return left >= 0;
 }
 

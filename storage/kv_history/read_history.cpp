@@ -254,7 +254,7 @@ result<void> read_kv_values(const transaction& txn, const messages::KvValuesQuer
       place->second = value_of_entry(rows.value());
   }
   for (auto& [key, value] : *values) {
-    if (!value || keys.hides(key))
+    if (!value || keys.hides(key) || is_never_tracked(key))
       continue;
     auto& entry = *out.add_entries();
     entry.set_key(key);

@@ -5,6 +5,7 @@
 #include <string>
 #include <vector>
 
+#include "messages/catalog/kubernetes_sync.hpp"
 #include "messages/limits/kv_history.hpp"
 
 namespace troupe::storage {
@@ -12,8 +13,12 @@ namespace troupe::storage {
 using messages::KvChange;
 using messages::KvTracking;
 
+bool is_never_tracked(std::string_view key) {
+  return !messages::kubernetes_sync::node_of_lock(key).empty();
+}
+
 std::optional<std::string_view> tracked_prefix_of(const transaction& txn, std::string_view name) {
-  if (!txn.has_rows(kv_tracked_table::slot))
+  if (!txn.has_rows(kv_tracked_table::slot) || is_never_tracked(name))
     return std::nullopt;
   name = name.substr(0, messages::limits::kv_tracked_prefix_bytes_max);
   for (std::size_t length = 0;; ++length) {

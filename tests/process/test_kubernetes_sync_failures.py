@@ -8,6 +8,7 @@ import socket
 import ssl
 import threading
 import time
+import types
 import urllib.parse
 import uuid
 
@@ -18,7 +19,8 @@ from support.agent import pause, wait_for
 from support.certificates import CA, certificate
 from support.kubernetes_sync import ACTIVE, BLOCKS, NODE, STANDBY, SYNCED, replica
 from support.ports import free_port
-from support.problems import all_clear, list_when
+from support.prefix_proxy import PrefixProxy
+from support.problems import all_clear, list_when, problem, without
 from support.sanitizers import SANITIZER_OPTIONS
 
 KINDS = {"services": "Service", "endpointslices": "EndpointSlice"}
@@ -218,6 +220,17 @@ def test_servers_with_a_higher_minimum_session_ttl_are_synced_too(agents, tmp_pa
         site.reaches("web", "passing")
 
 
+def test_a_failed_request_does_not_lengthen_the_session_ttl(site):
+    failures = [types.SimpleNamespace(status=500, headers={"X-Troupe-Error-Reason": "no_leader"}, body=b"No cluster leader")]
+
+    def request(method, path, *more, **options):
+        return failures.pop() if failures and path == "/v1/session/create" else site.server.request(method, path, *more, **options)
+
+    with contextlib.closing(PrefixProxy(types.SimpleNamespace(request=request), "/proxy")) as proxy:
+        site.start(f"-http-addr={proxy.url}").logs(SYNCED)
+        assert not failures and [each["TTL"] for each in site.get("session/list").json()] == ["10s"]
+
+
 def test_a_new_connection_is_verified_again(site):
     site.api.idle_timeout = 0.7
     site.api.hook = lambda request: "watch" in request and site.api.tls.load_cert_chain(other.file, other.key)
@@ -257,6 +270,52 @@ def test_probes_and_metrics(site):
     site.server.kill()
     for port in (active, standby):
         reports(port, 503, "connection refused")
+
+
+def test_a_standby_is_not_ready_until_it_can_list(site):
+    site.start().logs(SYNCED)
+    site.api.hook = lambda request: (request["token"], request["kind"]) == ("narrow", "EndpointSlice") and (403, {})
+    port = free_port()
+    site.start(f"-metrics-addr=127.0.0.1:{port}", user={"token": "narrow"}).logs(STANDBY)
+    wait_for(lambda: (found := probe(port, "/ready"))[0] == 503 and "listing EndpointSlices: status 403" in found[1], 30)
+    site.api.hook = lambda _: None
+    wait_for(lambda: probe(port, "/ready")[0] == 200, 30)
+
+
+@pytest.mark.parametrize("access", ["read", "deny"])
+def test_instances_that_the_token_no_longer_covers_are_a_problem(site, access):
+    site.start("-repair-interval=1s").logs(SYNCED)
+    [policy] = [each for each in site.get("acl/policies").json() if each["Name"].startswith("p-")]
+
+    def grant(access):
+        rules = BLOCKS["hcl"] + f'service "web" {{ policy = "{access}" }}'
+        assert ask(site.server, "PUT", f"/v1/acl/policy/{policy['ID']}", ROOT, {"Name": policy["Name"], "Rules": rules}).status == 200
+
+    grant(access)
+    site.api.deploy("web", is_ready=False)
+    assert "cannot update some instances" in problem(site.server, "kubernetes_sync", Severity="warning")["Title"]
+    grant("write")
+    site.reaches("web", "critical")
+    without(site.server, "kubernetes_sync")
+
+
+def test_heartbeats_stay_out_of_the_history_of_the_whole_store(site):
+    def succeeds(*words, **more):
+        done = run(site.server, *words, **more)
+        assert done.returncode == 0, done.stderr
+        return done.stdout
+
+    succeeds("kv track", "/")
+    succeeds("kv put", "app/a", "first")
+    index = site.get("kv/app/a").json()[0]["ModifyIndex"]
+    site.start().logs(SYNCED)
+    succeeds("kv put", "app/a", "second")
+    assert ".lock" not in succeeds("kv history", "/") + succeeds("kv get", "-recurse", f"-at={index}", "/")
+    succeeds("kv rollback", f"-to={index}", "/")
+    assert succeeds("kv get", "app/a") == "first\n"
+    assert "Give -force" in run(site.server, "kv rollback", f"-to={index - 1}", "/").stderr
+    succeeds("kv apply", "-prune", "-prefix=/", "-", input='{"b": "1"}')
+    assert site.get("kv/?keys").json() == ["b", f"troupe/sync/{NODE}/.lock"]
 
 
 @pytest.mark.long

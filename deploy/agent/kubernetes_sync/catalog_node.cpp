@@ -8,6 +8,7 @@
 #include "gateway/cli/response_check.hpp"
 #include "messages/catalog/check_ids.hpp"
 #include "messages/catalog/kubernetes_sync.hpp"
+#include "messages/error_reason.hpp"
 #include "messages/go_compat/go_time.hpp"
 #include "messages/json/json_codec.hpp"
 #include "messages/json/json_writer.hpp"
@@ -114,7 +115,9 @@ result<void> catalog_node::create_session() {
                                                boost::json::serialize(session));
   };
   auto made = create(protocol::session_ttl);
-  if (!made)  // the servers' session_ttl_min may be higher
+  // The servers' session_ttl_min may be higher. An outage must not lengthen the next takeover.
+  if (!made && made.error().http_status == 500 &&
+      made.error().reason == messages::error_reason::none)
     made = create(15s);
   if (!made)
     return made.error();
@@ -174,7 +177,7 @@ result<void> catalog_node::renew_lock() {
   return {};
 }
 
-result<void> catalog_node::heartbeat(std::chrono::nanoseconds unix_time) {
+result<void> catalog_node::heartbeat(std::chrono::nanoseconds unix_time, bool is_complete) {
   auto transaction = fenced_transaction();
   auto& update = *transaction.add_ops()->mutable_kv();
   update.set_verb("lock");
@@ -182,6 +185,8 @@ result<void> catalog_node::heartbeat(std::chrono::nanoseconds unix_time) {
   update.set_session(session_);
   update.set_flags(lock_flags);
   messages::append_go_time(*update.mutable_value(), unix_time.count());
+  if (!is_complete)
+    update.mutable_value()->append(protocol::incomplete_suffix);
   return commit(transaction);
 }
 
@@ -195,7 +200,7 @@ void catalog_node::unlock() {
   client_.mind(&context_);
 }
 
-result<std::vector<synced_instance>> catalog_node::read() {
+result<stored_instances> catalog_node::read() {
   start_timeout();
   const auto services =
       client_.expect<boost::json::object>("GET", "/v1/catalog/node-services/" + name_);
@@ -225,7 +230,7 @@ result<std::vector<synced_instance>> catalog_node::read() {
       output = text_at(*check, "Output");
     }
   }
-  return all;
+  return stored_instances{std::move(all), services->is_filtered};
 }
 
 result<void> catalog_node::write(const write_batch& batch) {

@@ -14,6 +14,11 @@
 
 namespace troupe::agent::kubernetes_sync {
 
+struct stored_instances {
+  std::vector<synced_instance> readable;
+  bool is_filtered = false;  // the token may not read some others
+};
+
 class catalog_node {
  public:
   // A readable `stop_descriptor` cancels every call but unlock().
@@ -26,10 +31,10 @@ class catalog_node {
   // This, heartbeat() and write() fail with errc::conflict if the lock is lost.
   messages::result<void> renew_lock();
   // Records a successful sync in the lock's value.
-  messages::result<void> heartbeat(std::chrono::nanoseconds unix_time);
+  messages::result<void> heartbeat(std::chrono::nanoseconds unix_time, bool is_complete);
   void unlock();
 
-  messages::result<std::vector<synced_instance>> read();
+  messages::result<stored_instances> read();
   // Fails with errc::bad_request if this batch is refused.
   messages::result<void> write(const write_batch& batch);
 

@@ -58,15 +58,15 @@ failure status_failure(const std::string& code, const boost::json::object& statu
 
 }  // namespace
 
-object_feed::object_feed(feed_options options, access_cache& credentials, const std::string& group,
-                         std::string kind, handler on_object)
+object_feed::object_feed(feed_options options, access_cache& credentials, object_kind kind,
+                         handler on_object)
     : options_(std::move(options)),
       credentials_(&credentials),
-      kind_(std::move(kind)),
+      kind_(kind.name),
       on_object_(std::move(on_object)) {
   const auto& space = options_.source_namespace;
-  path_ = group + (space.empty() ? "" : "/namespaces/" + actors::percent_encoded(space)) + "/" +
-          messages::folded(kind_) + "s";
+  path_ = kind.api_path + (space.empty() ? "" : "/namespaces/" + actors::percent_encoded(space)) +
+          "/" + messages::folded(kind_) + "s";
 }
 
 result<void> object_feed::advance() {
@@ -196,6 +196,8 @@ result<void> object_feed::schedule_retry(const failure& why) {
   const auto backoff = request_backoff.unreported_delay(retries_++, actors::random_seed());
   retry_at_ = now + (retry_after_ > 0s ? retry_after_ : backoff);
   metrics().api_failures.add();
+  if (why.http_status != status_expired)
+    credentials_->on_failure(access_, why.http_status);
   if (now - failing_since_ >= lasting_failure)
     return failure{errc::failed, failure_};
   if (why.http_status == status_expired) {
@@ -204,7 +206,6 @@ result<void> object_feed::schedule_retry(const failure& why) {
     cursor_.clear();
   } else {
     actors::log::warn("sync: {}; retrying in {}ms", failure_, (retry_at_ - now) / 1ms);
-    credentials_->on_failure(access_, why.http_status);
   }
   return {};
 }

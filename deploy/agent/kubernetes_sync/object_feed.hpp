@@ -24,15 +24,21 @@ struct feed_options {
 // Then a replica gives up its lock, because another may fare better.
 inline constexpr std::chrono::seconds lasting_failure{15};
 
+struct object_kind {
+  const char* api_path;
+  const char* name;
+};
+
+inline constexpr object_kind service_kind{"/api/v1", "Service"};
+inline constexpr object_kind slice_kind{"/apis/discovery.k8s.io/v1", "EndpointSlice"};
+
 class object_feed {
  public:
   using time_point = std::chrono::steady_clock::time_point;
   // `key` is object_key(). Null: the object is deleted.
   using handler = std::function<void(const std::string& key, const boost::json::object* object)>;
 
-  // `group` is a path such as /api/v1, and `kind` a name such as Service.
-  object_feed(feed_options options, access_cache& credentials, const std::string& group,
-              std::string kind, handler on_object);
+  object_feed(feed_options options, access_cache& credentials, object_kind kind, handler on_object);
   object_feed(const object_feed&) = delete;
   object_feed& operator=(const object_feed&) = delete;
 
@@ -41,6 +47,7 @@ class object_feed {
   int descriptor() const { return is_requesting_ ? transfer_->descriptor() : -1; }
   time_point retry_at() const { return is_requesting_ ? time_point::max() : retry_at_; }
 
+  bool has_read_page() const { return pages_ > 0; }
   // The handler has seen all objects as of some time.
   bool is_listed() const { return !version_.empty(); }
   // Why that time is not now. Empty: it is.

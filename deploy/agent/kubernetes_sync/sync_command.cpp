@@ -116,7 +116,7 @@ int run_sync_command(gateway::cli::command_context& ctx) {
     return wrong_usage(ctx, access.error().detail);
   if (const auto ready = set_up_log(given.log); !ready)
     return wrong_usage(ctx, ready.error().detail);
-  catalog_node node(ctx.client, given.node, signals.descriptor());
+  catalog_node node(ctx.client.quiet(), given.node, signals.descriptor());
   sync_status status;
   if (const auto address = actors::mesh_proxy::parse_socket_address(given.metrics_address))
     status.serve(*address);

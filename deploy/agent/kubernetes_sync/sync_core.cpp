@@ -111,10 +111,11 @@ void sync_core::index_endpoint(const std::string& key, const std::string& slice,
   state.dirty.insert(id);
   enqueue_change(key);
   for (const auto& port : endpoint.ports) {
-    auto& count = state.endpoints_with_port[port.first];
-    count += is_added ? 1 : -1;
+    auto& count = state.ready_with_port[port.first];
+    if (endpoint.condition == endpoint_condition::ready)
+      count += is_added ? 1 : -1;
     if (count == 0)
-      state.endpoints_with_port.erase(port.first);
+      state.ready_with_port.erase(port.first);
   }
   if (endpoint.pod.empty())
     return;
@@ -154,6 +155,9 @@ void sync_core::set_catalog(std::vector<synced_instance> instances) {
     if (state.wanted)
       state.is_frozen = false;
   }
+  std::erase_if(outdated_, [&](const auto& id) {
+    return !services_.at(service_of_id(id)).stored.contains(id);
+  });
 }
 
 // Null: there is none, or its pod is terminating.
@@ -206,7 +210,7 @@ std::optional<std::int32_t> sync_core::port_of(const std::string& key, const std
   if (!state.stored.contains(id))
     return std::nullopt;
   auto& end = port_graces_.try_emplace({key, id}, now + port_change_grace).first->second;
-  if (!state.endpoints_with_port.contains(*name))
+  if (!state.ready_with_port.contains(*name))
     end = now + port_change_grace;
   return now < end ? std::optional(state.stored.at(id).service.port()) : std::nullopt;
 }
@@ -267,6 +271,8 @@ write_batch sync_core::take_dirty(const std::string& key, time_point now) {
       bytes += batch.removed.emplace_back(stored->second).service.ByteSizeLong();
     else if (wanted && !(is_stored && is_same_instance(stored->second, *wanted)))
       bytes += batch.written.emplace_back(*std::move(wanted)).service.ByteSizeLong();
+    else
+      outdated_.erase(id);
   }
   return batch;
 }
@@ -291,16 +297,26 @@ std::optional<write_batch> sync_core::next_batch(time_point now) {
 
 void sync_core::committed(const write_batch& batch) {
   auto& stored = services_.at(batch.service).stored;
-  for (const auto& each : batch.written)
+  for (const auto& each : batch.written) {
     stored[each.service.id()] = each;
-  for (const auto& each : batch.removed)
+    outdated_.erase(each.service.id());
+  }
+  for (const auto& each : batch.removed) {
     stored.erase(each.service.id());
+    outdated_.erase(each.service.id());
+  }
 }
 
 // The stored name may still be allowed. What is refused again waits for set_catalog().
 void sync_core::refused(const write_batch& batch) {
-  if (const auto& state = services_.at(batch.service); state.wanted && !state.is_frozen)
+  if (const auto& state = services_.at(batch.service); state.wanted && !state.is_frozen) {
     mark_all_dirty(batch.service).is_frozen = true;
+    return;
+  }
+  for (const auto* instances : {&batch.written, &batch.removed}) {
+    for (const auto& each : *instances)
+      outdated_.insert(each.service.id());
+  }
 }
 
 }  // namespace troupe::agent::kubernetes_sync

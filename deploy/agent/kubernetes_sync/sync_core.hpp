@@ -21,7 +21,7 @@ struct synced_instance {
 };
 
 // A Service and its slices do not change together. An instance keeps its port for this long after
-// its endpoint has lost it, and for as long as no endpoint has it.
+// its endpoint has lost it, and for as long as no ready endpoint has it.
 inline constexpr std::chrono::seconds port_change_grace{30};
 
 // One transaction. It concerns one Service, so that a refusal holds up no other.
@@ -49,6 +49,8 @@ class sync_core {
   std::optional<write_batch> next_batch(time_point now);
   void committed(const write_batch& batch);
   void refused(const write_batch& batch);
+  // Whether a refusal has left a stored instance with the wrong health, or without its pod.
+  bool has_outdated_instances() const { return !outdated_.empty(); }
 
  private:
   // The keys are instance IDs, unless noted.
@@ -60,7 +62,7 @@ class sync_core {
     std::map<std::string, std::set<std::string>> slices_of;
     // The slices and addresses of each pod: one for each IP family.
     std::map<std::string, std::set<std::pair<std::string, std::string>>> addresses_of_pod;
-    std::map<std::string, int> endpoints_with_port;  // by the port's name
+    std::map<std::string, int> ready_with_port;  // by the port's name
     std::map<std::string, synced_instance> stored;
     std::set<std::string> dirty;
   };
@@ -87,6 +89,7 @@ class sync_core {
 
   std::map<std::string, service_state> services_;
   std::map<std::string, endpoint_slice> slices_;
+  std::set<std::string> outdated_;  // instance IDs
   // When each port_change_grace ends, by Service and instance ID.
   std::map<std::pair<std::string, std::string>, time_point> port_graces_;
   // They alternate, so that a long first sync or repair delays a watched change by one write.

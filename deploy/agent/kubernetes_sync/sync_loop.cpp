@@ -1,10 +1,13 @@
 #include "deploy/agent/kubernetes_sync/sync_loop.hpp"
 
 #include <algorithm>
+#include <list>
+#include <string>
+
+#include <poll.h>
 
 #include "actors/runtime/outside.hpp"
 #include "actors/telemetry/log.hpp"
-#include "deploy/agent/kubernetes_sync/sync_term.hpp"
 
 namespace troupe::agent::kubernetes_sync {
 
@@ -17,12 +20,43 @@ namespace {
 // Time for a standby to take the lock.
 constexpr auto lock_retry_pause = 2s;
 
+// A standby is ready once it has read a page of each kind. Otherwise a rollout with wrong
+// credentials would replace the replicas that work.
+class standby_check {
+ public:
+  explicit standby_check(const sync_context& context) : stop_descriptor_(context.stop_descriptor) {
+    for (const auto kind : {service_kind, slice_kind})
+      unproven_.emplace_back(context.options.feed, context.credentials, kind,
+                             [](const auto&, const auto*) {});
+  }
+
+  // Returns why the standby is not ready, or nothing. It waits briefly: the session needs renewal.
+  std::string advance() {
+    gateway::cli::attention deadline{{stop_descriptor_}, steady_now() + 2s};
+    while (!unproven_.empty()) {
+      auto& feed = unproven_.front();
+      const auto advanced = feed.advance();
+      if (feed.has_read_page())
+        unproven_.pop_front();
+      else if (!advanced || feed.descriptor() < 0 ||
+               wait_for(feed.descriptor(), POLLIN, deadline) != gateway::cli::end_of_wait::ready)
+        return feed.problem();
+    }
+    return {};
+  }
+
+ private:
+  int stop_descriptor_;
+  std::list<object_feed> unproven_;
+};
+
 result<void> wait_for_lock(const sync_context& context) {
+  standby_check standby(context);
   auto locked = context.node.try_lock();
   if (locked && !*locked)
     actors::log::info("sync: another replica holds the lock");
   while (locked && !*locked) {
-    context.status.report("");
+    context.status.report(standby.advance());
     locked = context.node.try_lock();
   }
   if (locked)

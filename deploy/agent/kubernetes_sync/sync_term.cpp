@@ -17,10 +17,10 @@ using messages::result;
 
 sync_term::sync_term(const sync_context& context)
     : context_(context),
-      services_(context.options.feed, context.credentials, "/api/v1", "Service",
+      services_(context.options.feed, context.credentials, service_kind,
                 [this](const auto& key, const auto* object) { on_service(key, object); }),
-      slices_(context.options.feed, context.credentials, "/apis/discovery.k8s.io/v1",
-              "EndpointSlice", [this](const auto& key, const auto* object) {
+      slices_(context.options.feed, context.credentials, slice_kind,
+              [this](const auto& key, const auto* object) {
                 core_.set_slice(key, object == nullptr ? endpoint_slice() : parse_slice(*object));
               }) {}
 
@@ -128,8 +128,13 @@ result<void> sync_term::repair_if_due() {
   auto stored = context_.node.read();
   if (!stored)
     return stored.error();
-  actors::log::debug("sync: read {} instances from the catalog", stored->size());
-  core_.set_catalog(*std::move(stored));
+  actors::log::debug("sync: read {} instances from the catalog", stored->readable.size());
+  is_catalog_filtered_ = stored->is_filtered;
+  if (is_catalog_filtered_)
+    actors::log::warn(
+        "sync: the token may not read some instances of the node, so they stay as they are: grant "
+        "it their services, or deregister them");
+  core_.set_catalog(std::move(stored->readable));
   repair_at_ = steady_now() + context_.options.repair_interval;
   return {};
 }
@@ -161,7 +166,8 @@ result<void> sync_term::heartbeat_if_due() {
   heartbeat_at_ = steady_now() + messages::kubernetes_sync::heartbeat_interval;
   const auto now =
       std::chrono::floor<std::chrono::seconds>(std::chrono::nanoseconds(actors::unix_now_ns()));
-  const auto sent = context_.node.heartbeat(now);
+  const auto sent =
+      context_.node.heartbeat(now, !is_catalog_filtered_ && !core_.has_outdated_instances());
   if (sent) {
     metrics().last_success.set(static_cast<double>(now.count()));
     return {};

@@ -7,9 +7,27 @@
 #include <optional>
 #include <string>
 
-#include "deploy/agent/kubernetes_sync/sync_loop.hpp"
+#include "deploy/agent/kubernetes_sync/catalog_node.hpp"
+#include "deploy/agent/kubernetes_sync/object_feed.hpp"
+#include "deploy/agent/kubernetes_sync/sync_status.hpp"
 
 namespace troupe::agent::kubernetes_sync {
+
+struct sync_options {
+  feed_options feed;
+  service_selection selection;
+  std::chrono::nanoseconds repair_interval = std::chrono::minutes{1};
+};
+
+struct sync_context {
+  const sync_options& options;
+  access_cache& credentials;
+  catalog_node& node;
+  sync_status& status;
+  int stop_descriptor;
+
+  bool is_canceled() const { return gateway::cli::attention{{stop_descriptor}}.is_called(); }
+};
 
 class sync_term {
  public:
@@ -44,6 +62,7 @@ class sync_term {
   time_point heartbeat_at_;
   std::optional<time_point> catalog_failing_since_;
   std::string catalog_failure_;
+  bool is_catalog_filtered_ = false;
   bool has_caught_up_ = false;
   bool has_selected_ = false;
   std::size_t written_ = 0;

@@ -179,6 +179,14 @@ TEST(problem_rules, a_sync_stalls_unless_its_heartbeat_changes_or_there_is_no_le
   EXPECT_THAT(stalled_at(102s), IsEmpty());
 }
 
+TEST(problem_rules, a_lock_in_another_case_is_no_problem_while_the_node_is_synced) {
+  sync_heartbeats syncs;
+  EXPECT_THAT(syncs.update({{"K", "1"}, {"k", "1"}}, true, at(0s)), IsEmpty());
+  EXPECT_THAT(syncs.update({{"K", "1"}, {"k", "2"}}, true, at(100s)), IsEmpty());
+  EXPECT_THAT(brief(syncs.update({{"K", "1"}, {"k", "2"}}, true, at(140s))),
+              testing::Contains("warning kubernetes_sync//k"));
+}
+
 TEST(problem_rules, a_sync_without_heartbeats_lives_while_it_holds_its_lock) {
   sync_heartbeats syncs;
   for (const auto time : {0s, 100s})

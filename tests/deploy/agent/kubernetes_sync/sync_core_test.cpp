@@ -92,6 +92,37 @@ TEST_F(synced_service, loses_a_pod_without_its_port_after_the_grace) {
   EXPECT_THAT(writes_at(10s + port_change_grace), ElementsAre("-10.0.0.2"));
 }
 
+TEST_F(synced_service, keeps_its_ready_pods_until_one_with_the_new_port_is_ready) {
+  set_pod("a", "10.0.0.1");
+  writes_at(0s);
+  use_port("web");
+  set_pod("b", "10.0.0.2", {{"web", 81}}, endpoint_condition::not_ready);
+  EXPECT_THAT(writes_at(10s), ElementsAre("10.0.0.2 81"));
+  EXPECT_THAT(writes_at(1000s), IsEmpty());
+  set_pod("b", "10.0.0.2", {{"web", 81}});
+  EXPECT_THAT(writes_at(1000s + port_change_grace), ElementsAre("10.0.0.2 81", "-10.0.0.1"));
+}
+
+TEST_F(synced_service, is_outdated_only_while_a_stored_instance_is_wrong) {
+  const auto is_outdated_after_refusals = [&] {
+    while (const auto batch = core_.next_batch({}))
+      core_.refused(*batch);
+    return core_.has_outdated_instances();
+  };
+  set_pod("a", "10.0.0.1");
+  writes_at(0s);
+  set_pod("b", "10.0.0.2");
+  EXPECT_FALSE(is_outdated_after_refusals());
+  set_pod("a", "10.0.0.1", {{"http", 80}}, endpoint_condition::not_ready);
+  EXPECT_TRUE(is_outdated_after_refusals());
+  set_pod("a", "10.0.0.1");
+  EXPECT_FALSE(is_outdated_after_refusals());
+  core_.set_service("n:web", std::nullopt);
+  EXPECT_TRUE(is_outdated_after_refusals());
+  core_.set_catalog({});
+  EXPECT_FALSE(is_outdated_after_refusals());
+}
+
 TEST_F(synced_service, counts_a_dual_stack_pod_once) {
   set_pod("a", "fd00::1");
   EXPECT_THAT(writes_at(0s), ElementsAre("fd00::1 80"));
