@@ -64,6 +64,8 @@ def observe(binary, cases):
                         raise
 
         server = start("s1")
+        # Consul's first interval has a gauge of NaN, which it cannot encode for up to 20 s.
+        wait_for(lambda: server.attempt("GET", "/v1/agent/metrics").status == 200, TIMEOUT, every=0.2, what="the metrics")
         expires_at = create_tokens(server)
         client = start("c1", server)
         variables = seed(server, client)
