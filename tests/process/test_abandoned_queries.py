@@ -31,8 +31,10 @@ def holds_no_abandoned_query(server):
 
 
 def temporary_files(server):
-    """An OSError if a descriptor closes meanwhile."""
-    names = {each: each.readlink().name for each in pathlib.Path(f"/proc/{server.process.pid}/fd").iterdir()}
+    names = {}
+    for each in pathlib.Path(f"/proc/{server.process.pid}/fd").iterdir():
+        with contextlib.suppress(FileNotFoundError):  # closed since the listing
+            names[each] = each.readlink().name
     return [each for each, name in names.items() if name.endswith("(deleted)") and not name.startswith("lock.mdb")]
 
 
