@@ -173,7 +173,9 @@ struct world {
     outcomes["rollbacks"] += has_lost;
     // It leaves no trace once a whole term begins beyond all that the agent has seen.
     REQUIRE(is_noticed == (has_lost && home().log.term_start <= agent.seen.log.index));  // 3
-    REQUIRE(!is_noticed || agent.core.rolled_back_at() >= now);
+    // The operator may have acknowledged it while the agent was away.
+    const bool is_acknowledged = home().is_adopted && home().acted_at > agent.seen.acted_at;
+    REQUIRE(!is_noticed || (agent.core.rolled_back_at() >= now) != is_acknowledged);
   }
 
   void settle(observer& node, bool is_server) {
