@@ -58,6 +58,8 @@ def test_a_mistake_fails_a_reload_and_keeps_the_old_agent_through_an_upgrade(hos
 def test_an_upgrade_keeps_the_old_agent_if_the_sandbox_or_the_unit_would_stop_the_new_one(host):
     settings, drop_in = "/etc/troupe/more.hcl", f"{DROP_INS}/more.conf"
     before = agent_pid(host)
+    succeeds(host, "systemd-run --collect --unit=peer systemd-socket-activate --listen=127.0.0.1:53 true")
+    wait_for(lambda: host.run("grep ':0035 0*:0000 0A' /proc/net/tcp").returncode == 0, every=0.2)
     for file, text, cause in [
         (settings, 'log_file = "/var/log/troupe.log"', "log_file: cannot write"),
         (settings, 'pid_file = "/run/troupe.pid"', "pid_file: cannot write"),
@@ -66,6 +68,8 @@ def test_an_upgrade_keeps_the_old_agent_if_the_sandbox_or_the_unit_would_stop_th
         ("/etc/troupe/z.hcl", 'data_dir = "/srv/troupe"', "data_dir: cannot write"),
         (drop_in, "[Service]\nExecStartPre=/usr/local/bin/none", "runs /usr/local/bin/none"),
         (drop_in, "[Service]\nExecStart=/usr/bin/troupe agent -dev", "invalid setting"),
+        (drop_in, "[Service]\nRestrictAddressFamilies=~AF_INET", "Address family not supported"),
+        (settings, "ports { dns = 53 }", "another user (UID 0) listens on port 53"),
         (drop_in, "[Unit]\nConditionPathExists=/none", "A condition of the unit"),
         (drop_in, "[Unit]\nAssertPathExists=/none", "journalctl -u troupe-validate"),
     ]:

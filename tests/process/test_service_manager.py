@@ -1,6 +1,7 @@
 """What a service manager is told: by systemd's protocol, a datagram for each change."""
 import contextlib
 import functools
+import os
 import signal
 import socket
 import subprocess
@@ -9,6 +10,8 @@ from concurrent.futures import ThreadPoolExecutor
 
 import pytest
 
+from faults import namespaces
+from faults.privileges import needs_root
 from support.agent import BINARY, has_logged, wait_for
 from support.ports import free_port
 from support.sealing import IS_WANTED
@@ -120,3 +123,45 @@ def test_validating_leaves_a_running_agent_alone(agents, tmp_path):
         done = validate(flag)
         assert done.returncode == 1 and cause in done.stderr, done.stderr
     assert agent.put("/v1/kv/a", "1").text == "true"
+
+
+def listen_as(user, address, port):
+    os.seteuid(user)
+    try:
+        if address == "dual stack":
+            return socket.create_server(("::", port), family=socket.AF_INET6, dualstack_ipv6=True)
+        return socket.create_server((address, port), family=socket.AF_INET6 if ":" in address else socket.AF_INET)
+    finally:
+        os.seteuid(0)
+
+
+@needs_root
+@pytest.mark.parametrize(
+    ("name", "wanted", "own", "other", "can_start"),
+    [
+        ("dns", "127.0.0.1", None, "127.0.0.1", False),
+        ("dns", "127.0.0.1", None, "0.0.0.0", False),
+        ("dns", "127.0.0.1", None, "dual stack", False),
+        ("dns", "0.0.0.0", "127.0.0.1", "127.0.0.53", False),
+        ("dns", "127.0.0.53", "127.0.0.1", "127.0.0.53", False),
+        ("dns", "::1", "127.0.0.1", "::1", False),
+        ("http", "::", None, "127.0.0.1", False),
+        ("dns", "::", None, "127.0.0.1", True),
+        ("dns", "127.0.0.1", None, "127.0.0.53", True),
+        ("dns", "127.0.0.1", "127.0.0.1", "127.0.0.53", True),
+        ("dns", "0.0.0.0", "0.0.0.0", "::", True),
+    ],
+)
+def test_validating_predicts_a_conflict_with_another_users_listener(name, wanted, own, other, can_start):
+    settings = f'-hcl=addresses {{ {name} = "{wanted}" }} ports {{ {name} = 5353 }}'
+    command = [BINARY, "agent", "-dev", settings]
+    with contextlib.closing(namespaces.network()) as network, network.entered(), listen_as(12, other, 5353):
+        with listen_as(0, own, 5353) if own else contextlib.nullcontext():
+            done = subprocess.run(command, env={**os.environ, "TROUPE_VALIDATE_ONLY": "1"}, capture_output=True, text=True, timeout=60)
+        assert (done.returncode, "(UID 12) listens on port 5353" in done.stderr) == (0 if can_start else 1, not can_start), done.stderr
+        with subprocess.Popen(command, stdout=subprocess.PIPE, text=True) as agent:
+            started = any("agent running" in line for line in agent.stdout)
+            if started:
+                agent.terminate()
+            agent.communicate(timeout=60)
+        assert started == can_start

@@ -5,7 +5,7 @@
 
 namespace troupe::agent {
 
-// Leaves no file behind. A port in use is no error: the agent that is to be replaced holds it.
+// Leaves no file behind. A port that this user listens on is no error: the old agent holds it.
 messages::result<void> check_host_access(const agent_config& config);
 
 }  // namespace troupe::agent

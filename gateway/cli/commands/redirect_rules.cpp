@@ -7,6 +7,7 @@
 #include <fmt/format.h>
 
 #include "messages/network/host_port.hpp"
+#include "messages/network/socket_table.hpp"
 
 namespace troupe::gateway::cli {
 
@@ -80,30 +81,16 @@ std::optional<number_range> parse_number_range(std::string_view text, std::uint3
 }
 
 connection_ports connections_of(const std::vector<number_range>& users, const std::string& table) {
-  const auto port_in = [](const std::string& address) {
-    std::uint32_t port = 0;
-    std::from_chars(address.data() + (address.rfind(':') + 1), address.data() + address.size(),
-                    port, 16);
-    return port;
-  };
   connection_ports found;
   std::set<std::uint32_t> listeners;
   std::istringstream lines(table);
-  for (std::string line; std::getline(lines, line);) {
-    std::istringstream fields(line);
-    std::string local;
-    std::string remote;
-    std::string state;
-    std::string other;
-    std::uint32_t user = 0;
-    if (!(fields >> other >> local >> remote >> state >> other >> other >> other >> user))
-      continue;
-    if (state == "0A")
-      listeners.insert(port_in(local));
-    else if (state == "01" && std::ranges::any_of(users, [user](auto each) {
-               return each.first <= user && user <= each.last;
+  for (const auto& entry : messages::parse_socket_table(lines)) {
+    if (entry.is_listening)
+      listeners.insert(entry.local.port);
+    else if (entry.is_established && std::ranges::any_of(users, [&](auto each) {
+               return each.first <= entry.user && entry.user <= each.last;
              }))
-      found.emplace(port_in(local), port_in(remote));
+      found.emplace(entry.local.port, entry.remote.port);
   }
   std::erase_if(found, [&](const auto& each) { return listeners.contains(each.first); });
   return found;
