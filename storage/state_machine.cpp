@@ -19,6 +19,7 @@
 #include "storage/data_dir/checked_file.hpp"
 #include "storage/data_dir/damaged_files.hpp"
 #include "storage/data_dir/disk_reserve.hpp"
+#include "storage/data_dir/remedy.hpp"
 #include "storage/kv_history/record_change.hpp"
 #include "storage/log_command.hpp"
 #include "storage/meta.hpp"
@@ -158,7 +159,7 @@ result<void> state_machine::open_state(const data_directory& directory,
     auto opened = closed ? open_environment(directory, options) : result<void>(closed.error());
     if (opened)
       opened = read_meta();
-    if (opened || opened.error().code != errc::corrupt)
+    if (opened || !is_damage(opened.error()))
       return opened;
     env_.reset();
     const auto kept =

@@ -16,6 +16,7 @@
 #include "storage/data_dir/server_storage.hpp"
 #include "storage/log/segment_format.hpp"
 #include "storage/log_command.hpp"
+#include "storage/meta.hpp"
 #include "tests/storage/replica.hpp"
 
 namespace troupe::storage::tests::state_integrity_cases {
@@ -168,6 +169,26 @@ TEST_F(state_integrity_test, a_log_with_a_newer_record_is_not_set_aside) {
   ASSERT_FALSE(server);
   EXPECT_THAT(server.error().detail, HasSubstr("Start the version that wrote this data"));
   EXPECT_FALSE(std::filesystem::exists(folder.path() / "damaged"));
+}
+
+TEST_F(state_integrity_test, a_state_of_a_newer_format_is_refused_and_left_unchanged) {
+  {
+    auto txn = write_transaction::open(const_cast<environment&>(store.machine().state()));
+    ASSERT_TRUE(txn);
+    txn->put<meta_table>(meta_rows::format, number_key(state_format + 1));
+    ASSERT_TRUE(txn->commit());
+  }
+  write_and_stop(true);
+  const auto state_files = [&] {
+    return content_of(folder.path() / "state.trusted") +
+           content_of(folder.path() / "state/data.mdb");
+  };
+  const auto before = state_files();
+  const auto server = open_server();
+  ASSERT_FALSE(server);
+  EXPECT_THAT(server.error().detail, HasSubstr("Start the version that wrote this data"));
+  EXPECT_FALSE(std::filesystem::exists(folder.path() / "damaged"));
+  EXPECT_TRUE(state_files() == before);
 }
 
 TEST_F(state_integrity_test, a_damaged_log_is_set_aside_only_if_others_have_the_data) {
