@@ -4,8 +4,8 @@ target_link_libraries(troupe_history PUBLIC troupe_messages fmt::fmt)
 
 troupe_program(check_history check_history.cpp LINK troupe_history)
 
-# Loaded into an agent to make its disk slow, its clock wrong (cluster.py), and its library calls fail.
-foreach(name slow_disk shifted_clock faulty_calls)
+# Preloaded into an agent: a slow disk, a wrong clock (cluster.py), failing library calls, and more cores.
+foreach(name slow_disk shifted_clock faulty_calls many_cores)
   add_library(${name} MODULE ${name}.cpp)
   set_target_properties(${name} PROPERTIES PREFIX "")
   target_include_directories(${name} PRIVATE ${CMAKE_SOURCE_DIR})

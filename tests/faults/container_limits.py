@@ -20,10 +20,10 @@ def own_cgroup(controller):
 
 
 class Limits:
-    def __init__(self, memory):
+    def __init__(self, memory, tasks=TASKS_MAX):
         self.memory, self.cgroups = memory, {}
         try:
-            for controller, file, value in (("pids", "pids.max", TASKS_MAX), ("memory", "memory.limit_in_bytes", memory)):
+            for controller, file, value in (("pids", "pids.max", tasks), ("memory", "memory.limit_in_bytes", memory)):
                 self.cgroups[controller] = pathlib.Path(tempfile.mkdtemp(prefix="troupe-test-", dir=own_cgroup(controller)))
                 (self.cgroups[controller] / file).write_text(str(value))
         except OSError:
