@@ -8,6 +8,7 @@
 
 #include "actors/mesh_proxy/certificate_facts.hpp"
 #include "actors/mesh_proxy/mesh_tls.hpp"
+#include "actors/net/pem_files.hpp"
 #include "messages/go_compat/go_quote.hpp"
 #include "messages/text/ascii.hpp"
 
@@ -34,8 +35,10 @@ int no_passphrase(char* /*into*/, int /*size*/, int /*is_writing*/, void* /*unus
 std::vector<certificate_pointer> read_certificates(const std::string& pem) {
   std::vector<certificate_pointer> all;
   const auto reader = pem_reader(pem);
-  while (auto* next = PEM_read_bio_X509(reader.get(), nullptr, no_passphrase, nullptr))
+  while (auto* next = PEM_read_bio_X509(reader.get(), nullptr, no_passphrase, nullptr)) {
     all.emplace_back(next, X509_free);
+    net::cache_extensions(next);
+  }
   ERR_clear_error();
   return all;
 }

@@ -11,7 +11,7 @@
 
 #include <fmt/format.h>
 #include <openssl/err.h>
-#include <openssl/x509.h>
+#include <openssl/x509v3.h>
 
 #include "actors/runtime/text_file.hpp"
 #include "messages/text/ascii.hpp"
@@ -167,10 +167,16 @@ result<certificate_list> parse_certificates(const pem_file& file) {
     found.emplace_back(d2i_X509_AUX(nullptr, &bytes, static_cast<long>(der->size())));
     if (found.back() == nullptr)
       return damaged_block(file, block, "is damaged");
+    cache_extensions(found.back().get());
   }
   if (found.empty())
     return block_is_missing(file, blocks, "CERTIFICATE", "x509");
   return found;
+}
+
+void cache_extensions(X509* certificate) {
+  X509_check_purpose(certificate, -1, 0);
+  ERR_clear_error();  // verification reports an invalid extension
 }
 
 result<key_ptr> parse_private_key(const pem_file& file) {

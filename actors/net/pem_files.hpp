@@ -25,6 +25,10 @@ messages::result<pem_file> read_pem_file(const std::string& path);
 // At least one, in the order of the file.
 messages::result<certificate_list> parse_certificates(const pem_file& file);
 
+// Call it before threads share a certificate. OpenSSL would fill this cache in the first handshake,
+// and publish it with an atomic that ThreadSanitizer cannot see.
+void cache_extensions(X509* certificate);
+
 // The first one.
 messages::result<messages::certificates::key_ptr> parse_private_key(const pem_file& file);
 
