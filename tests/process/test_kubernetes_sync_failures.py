@@ -130,20 +130,25 @@ class installation:
         api.deploy("web")
         return api
 
-    def start(self, *flags, node=NODE, api=None, user=None):
+    def start(self, *flags, node=NODE, api=None, user=None, rules=""):
         cluster = {"server": f"https://127.0.0.1:{(api or self.api).server_port}", "certificate-authority": str(self.ca.file)}
         config = {"current-context": "a", "contexts": [{"name": "a", "context": {"cluster": "a", "user": "a"}}]}
         config |= {"clusters": [{"name": "a", "cluster": cluster}], "users": [{"name": "a", "user": user or {"token": "s3cret"}}]}
         path = self.home / str(uuid.uuid4())
         path.write_text(json.dumps(config))
         flags = [f"-http-addr=127.0.0.1:{self.server.port}", f"-kubeconfig={path}", f"-node-name={node}", *flags]
-        token = token_for(self.server, BLOCKS["hcl"].replace(NODE, node))["SecretID"]
+        token = token_for(self.server, rules or BLOCKS["hcl"].replace(NODE, node))["SecretID"]
         started = replica(path.with_suffix(".log"), flags, {**SANITIZER_OPTIONS, "CONSUL_HTTP_TOKEN": token})
         self.stack.callback(started.close)
         return started
 
     def get(self, path):
         return ask(self.server, "GET", f"/v1/{path}", ROOT)
+
+    def replace_rules(self, old, new):
+        policies = (self.get(f"acl/policy/{each['ID']}").json() for each in self.get("acl/policies").json())
+        [policy] = [each for each in policies if each["Rules"] == old]
+        assert ask(self.server, "PUT", f"/v1/acl/policy/{policy['ID']}", ROOT, {"Name": policy["Name"], "Rules": new}).status == 200
 
     def reaches(self, name, *statuses):
         wait_for(lambda: tuple(each["Status"] for each in self.get(f"health/checks/{name}").json()) == statuses, 30)
@@ -251,11 +256,12 @@ def has_ipv6():
     return False
 
 
-def test_probes_and_metrics(site):
-    def reports(port, status, text):
-        wait_for(lambda: (found := probe(port, "/ready"))[0] == status and text in found[1], 30, what=text)
-        assert probe(port, "/live")[0] == 200
+def reports(port, status, text):
+    wait_for(lambda: (found := probe(port, "/ready"))[0] == status and text in found[1], 30, what=text)
+    assert probe(port, "/live")[0] == 200
 
+
+def test_probes_and_metrics(site):
     active, standby = free_port(), free_port()
     site.start(f"-metrics-addr=:{active}", "-watch-timeout=1s").logs(SYNCED)
     site.start(f"-metrics-addr=127.0.0.1:{standby}").logs(STANDBY)
@@ -272,30 +278,69 @@ def test_probes_and_metrics(site):
         reports(port, 503, "connection refused")
 
 
-def test_a_standby_is_not_ready_until_it_can_list(site):
+def test_a_standby_is_ready_only_while_it_can_list(site):
+    def deny(request):
+        return (request["token"], request["kind"]) == ("narrow", "EndpointSlice") and (403, {})
+
     site.start().logs(SYNCED)
-    site.api.hook = lambda request: (request["token"], request["kind"]) == ("narrow", "EndpointSlice") and (403, {})
+    site.api.hook = deny
     port = free_port()
-    site.start(f"-metrics-addr=127.0.0.1:{port}", user={"token": "narrow"}).logs(STANDBY)
-    wait_for(lambda: (found := probe(port, "/ready"))[0] == 503 and "listing EndpointSlices: status 403" in found[1], 30)
+    site.start(f"-metrics-addr=127.0.0.1:{port}", "-repair-interval=1s", user={"token": "narrow"}).logs(STANDBY)
+    reports(port, 503, "listing EndpointSlices: status 403")
     site.api.hook = lambda _: None
-    wait_for(lambda: probe(port, "/ready")[0] == 200, 30)
+    reports(port, 200, "ready")
+    site.api.hook = deny
+    reports(port, 503, "listing EndpointSlices: status 403")
 
 
-@pytest.mark.parametrize("access", ["read", "deny"])
-def test_instances_that_the_token_no_longer_covers_are_a_problem(site, access):
-    site.start("-repair-interval=1s").logs(SYNCED)
-    [policy] = [each for each in site.get("acl/policies").json() if each["Name"].startswith("p-")]
+def test_a_standby_is_ready_only_while_its_token_could_take_over(site):
+    for number in range(70):  # more than one request can authorize; "web" is the last name
+        site.api.deploy(f"s{number}")
+    site.start().logs(SYNCED)
+    enough = BLOCKS["hcl"] + 'service "vault" { policy = "deny" }'
+    port = free_port()
+    site.start(f"-metrics-addr=127.0.0.1:{port}", "-repair-interval=1s", rules=enough).logs(STANDBY)
+    reports(port, 200, "ready")
+    rules = enough
+    for wanted, cause in [
+        (enough.replace('.lock" { policy = "write"', '.lock" { policy = "read"'), f'lacks key:write on "troupe/sync/{NODE}/.lock"'),
+        (enough + '\nservice "web" { policy = "read" }', 'lacks service:write on "web"'),
+        (enough + '\nservice "web" { policy = "deny" }', "may not read some instances"),
+    ]:
+        site.replace_rules(rules, rules := wanted)
+        reports(port, 503, cause)
+    site.replace_rules(rules, enough)
+    reports(port, 200, "ready")
 
-    def grant(access):
-        rules = BLOCKS["hcl"] + f'service "web" {{ policy = "{access}" }}'
-        assert ask(site.server, "PUT", f"/v1/acl/policy/{policy['ID']}", ROOT, {"Name": policy["Name"], "Rules": rules}).status == 200
 
-    grant(access)
+def test_a_standby_is_ready_without_acls(site, agents):
+    address, port = f"-http-addr=127.0.0.1:{agents().port}", free_port()
+    site.start(address).logs(SYNCED)
+    site.start(address, f"-metrics-addr=127.0.0.1:{port}").logs(STANDBY)
+    reports(port, 200, "ready")
+
+
+@pytest.mark.parametrize(("access", "cause"), [("read", "were refused"), ("deny", "may not read")])
+def test_instances_that_the_token_no_longer_covers_are_a_problem(site, access, cause):
+    port, narrow = free_port(), BLOCKS["hcl"] + f'service "web" {{ policy = "{access}" }}'
+    site.start(f"-metrics-addr=127.0.0.1:{port}", "-repair-interval=1s").logs(SYNCED)
+    site.replace_rules(BLOCKS["hcl"], narrow)
     site.api.deploy("web", is_ready=False)
     assert "cannot update some instances" in problem(site.server, "kubernetes_sync", Severity="warning")["Title"]
-    grant("write")
+    reports(port, 503, cause)
+    site.replace_rules(narrow, BLOCKS["hcl"])
     site.reaches("web", "critical")
+    without(site.server, "kubernetes_sync")
+    reports(port, 200, "ready")
+
+
+def test_a_denied_name_is_a_problem_only_while_nothing_is_synced(site):
+    port = free_port()
+    site.start(f"-metrics-addr=127.0.0.1:{port}", rules=BLOCKS["hcl"] + 'service "web" { policy = "read" }').logs(SYNCED)
+    reports(port, 503, "every write was refused")
+    problem(site.server, "kubernetes_sync", Severity="warning")
+    site.api.deploy("db")
+    reports(port, 200, "ready")
     without(site.server, "kubernetes_sync")
 
 

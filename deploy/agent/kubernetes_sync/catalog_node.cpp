@@ -219,6 +219,8 @@ result<stored_instances> catalog_node::read() {
     return failure{errc::failed, "the response does not list the node's services"};
   std::vector<synced_instance> all;
   for (const auto& each : objects_in(list, "Services")) {
+    if (!text_at(each, "ID").starts_with(protocol::instance_id_prefix))
+      continue;
     auto& [service, status, output] = all.emplace_back();
     const auto text = boost::json::serialize(each);
     if (auto parsed = messages::from_json(text, service, {.ignore_unknown = true}); !parsed)
@@ -231,6 +233,40 @@ result<stored_instances> catalog_node::read() {
     }
   }
   return stored_instances{std::move(all), services->is_filtered};
+}
+
+result<void> catalog_node::check_permissions() {
+  const auto stored = read();
+  if (!stored)
+    return stored.error();
+  if (stored->is_filtered)
+    return failure{errc::forbidden, unreadable_instances};
+  std::set<std::string> services;
+  for (const auto& each : stored->readable)
+    services.insert(each.service.service());
+  const auto may_lock = authorize_writes("key", {lock_key_});
+  return may_lock ? authorize_writes("service", services) : may_lock;
+}
+
+result<void> catalog_node::authorize_writes(const char* resource,
+                                            const std::set<std::string>& names) {
+  constexpr std::size_t batch_max = 64;  // the endpoint's limit
+  for (auto name = names.begin(); name != names.end();) {
+    boost::json::array batch;
+    for (; name != names.end() && batch.size() < batch_max; ++name)
+      batch.push_back({{"Resource", resource}, {"Segment", *name}, {"Access", "write"}});
+    // 401: ACLs are disabled.
+    const auto decided = client_.expect<gateway::cli::object_list>(
+        "POST", "/v1/internal/acl/authorize", {}, boost::json::serialize(batch), {200, 401});
+    if (!decided)
+      return decided.error();
+    for (const auto& each : decided->value) {
+      if (!gateway::cli::bool_at(each, "Allow"))
+        return failure{errc::forbidden, fmt::format("the token lacks {}:write on \"{}\"", resource,
+                                                    text_at(each, "Segment"))};
+    }
+  }
+  return {};
 }
 
 result<void> catalog_node::write(const write_batch& batch) {

@@ -4,6 +4,7 @@
 
 #include <chrono>
 #include <cstdint>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -14,9 +15,13 @@
 
 namespace troupe::agent::kubernetes_sync {
 
+inline constexpr const char* unreadable_instances =
+    "the token may not read some instances of the node: grant it their services, or deregister "
+    "them";
+
 struct stored_instances {
-  std::vector<synced_instance> readable;
-  bool is_filtered = false;  // the token may not read some others
+  std::vector<synced_instance> readable;  // only those with an ID of the sync
+  bool is_filtered = false;               // the token may not read some others
 };
 
 class catalog_node {
@@ -35,6 +40,8 @@ class catalog_node {
   void unlock();
 
   messages::result<stored_instances> read();
+  // Fails with errc::forbidden unless the token may write the lock and every synced instance.
+  messages::result<void> check_permissions();
   // Fails with errc::bad_request if this batch is refused.
   messages::result<void> write(const write_batch& batch);
 
@@ -44,6 +51,7 @@ class catalog_node {
   messages::result<void> create_session();
   messages::result<void> renew_session();
   messages::result<messages::KvEntry> read_lock(gateway::cli::api_client::parameters query);
+  messages::result<void> authorize_writes(const char* resource, const std::set<std::string>& names);
   messages::TxnOps fenced_transaction() const;
   messages::result<void> commit(const messages::TxnOps& transaction);
 

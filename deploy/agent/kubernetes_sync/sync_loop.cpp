@@ -20,19 +20,36 @@ namespace {
 // Time for a standby to take the lock.
 constexpr auto lock_retry_pause = 2s;
 
-// A standby is ready once it has read a page of each kind. Otherwise a rollout with wrong
-// credentials would replace the replicas that work.
+// A standby is ready while it could take over. Otherwise a rollout with wrong credentials would
+// replace the replicas that work.
 class standby_check {
  public:
-  explicit standby_check(const sync_context& context) : stop_descriptor_(context.stop_descriptor) {
-    for (const auto kind : {service_kind, slice_kind})
-      unproven_.emplace_back(context.options.feed, context.credentials, kind,
-                             [](const auto&, const auto*) {});
-  }
+  explicit standby_check(const sync_context& context) : context_(context) {}
 
   // Returns why the standby is not ready, or nothing. It waits briefly: the session needs renewal.
   std::string advance() {
-    gateway::cli::attention deadline{{stop_descriptor_}, steady_now() + 2s};
+    if (steady_now() >= next_round_at_)
+      start_round();
+    return cloud_join::first_of({token_problem_, read_first_pages()});
+  }
+
+ private:
+  // Credentials expire and policies change, so the check repeats.
+  void start_round() {
+    const auto allowed = context_.node.check_permissions();
+    token_problem_ = allowed ? "" : allowed.error().detail;
+    if (!allowed && allowed.error().code != messages::errc::forbidden)
+      return;
+    next_round_at_ = steady_now() + context_.options.repair_interval;
+    if (!unproven_.empty())  // a new feed would forget Retry-After
+      return;
+    for (const auto kind : {service_kind, slice_kind})
+      unproven_.emplace_back(context_.options.feed, context_.credentials, kind,
+                             [](const auto&, const auto*) {});
+  }
+
+  std::string read_first_pages() {
+    gateway::cli::attention deadline{{context_.stop_descriptor}, steady_now() + 2s};
     while (!unproven_.empty()) {
       auto& feed = unproven_.front();
       const auto advanced = feed.advance();
@@ -45,8 +62,9 @@ class standby_check {
     return {};
   }
 
- private:
-  int stop_descriptor_;
+  sync_context context_;
+  sync_term::time_point next_round_at_;
+  std::string token_problem_;
   std::list<object_feed> unproven_;
 };
 

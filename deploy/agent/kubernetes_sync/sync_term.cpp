@@ -117,6 +117,7 @@ result<sync_term::time_point> sync_term::catalog_step() {
     return sent.error();
   if (batch)
     return steady_now();
+  is_all_refused_ = has_refusal_ && !has_instances_;
   if (!std::exchange(has_caught_up_, true))
     log_initial_sync();
   return std::min({renew_at_, repair_at_, feed_problem().empty() ? heartbeat_at_ : renew_at_});
@@ -131,9 +132,9 @@ result<void> sync_term::repair_if_due() {
   actors::log::debug("sync: read {} instances from the catalog", stored->readable.size());
   is_catalog_filtered_ = stored->is_filtered;
   if (is_catalog_filtered_)
-    actors::log::warn(
-        "sync: the token may not read some instances of the node, so they stay as they are: grant "
-        "it their services, or deregister them");
+    actors::log::warn("sync: {}", unreadable_instances);
+  has_instances_ = !stored->readable.empty();
+  has_refusal_ = false;
   core_.set_catalog(std::move(stored->readable));
   repair_at_ = steady_now() + context_.options.repair_interval;
   return {};
@@ -145,12 +146,14 @@ result<void> sync_term::write(const write_batch& batch) {
     actors::log::debug("sync: Service {}: wrote {} instances, removed {}", batch.service,
                        batch.written.size(), batch.removed.size());
     core_.committed(batch);
+    has_instances_ = has_instances_ || !batch.written.empty();
     written_ += batch.written.size();
     removed_ += batch.removed.size();
     metrics().changes.add(static_cast<double>(batch.written.size() + batch.removed.size()));
   } else if (done.error().code == errc::bad_request) {
     actors::log::warn("sync: Service {} was refused: {}", batch.service, done.error().detail);
     core_.refused(batch);
+    has_refusal_ = true;
     metrics().refusals.add();
   } else {
     repair_at_ = steady_now();  // the write may have been applied
@@ -166,8 +169,7 @@ result<void> sync_term::heartbeat_if_due() {
   heartbeat_at_ = steady_now() + messages::kubernetes_sync::heartbeat_interval;
   const auto now =
       std::chrono::floor<std::chrono::seconds>(std::chrono::nanoseconds(actors::unix_now_ns()));
-  const auto sent =
-      context_.node.heartbeat(now, !is_catalog_filtered_ && !core_.has_outdated_instances());
+  const auto sent = context_.node.heartbeat(now, write_problem().empty());
   if (sent) {
     metrics().last_success.set(static_cast<double>(now.count()));
     return {};
@@ -189,11 +191,21 @@ std::string sync_term::feed_problem() const {
   return cloud_join::first_of({services_.problem(), slices_.problem()});
 }
 
+// One denied name is a fault of its Service. It is the sync's if it leaves wrong instances, or
+// none.
+std::string sync_term::write_problem() const {
+  if (is_catalog_filtered_)
+    return unreadable_instances;
+  if (core_.has_outdated_instances())
+    return "updates of some instances were refused; see the log";
+  return is_all_refused_ ? "every write was refused; see the log" : "";
+}
+
 std::string sync_term::problem() const {
   if (catalog_failing_since_)
     return catalog_failure_;
   return cloud_join::first_of(
-      {feed_problem(), has_caught_up_ ? "" : "the initial sync has not finished"});
+      {feed_problem(), has_caught_up_ ? "" : "the initial sync has not finished", write_problem()});
 }
 
 }  // namespace troupe::agent::kubernetes_sync

@@ -50,6 +50,7 @@ class sync_term {
   messages::result<void> heartbeat_if_due();
   void log_initial_sync() const;
   std::string feed_problem() const;
+  std::string write_problem() const;
   std::string problem() const;
 
   sync_context context_;
@@ -63,6 +64,10 @@ class sync_term {
   std::optional<time_point> catalog_failing_since_;
   std::string catalog_failure_;
   bool is_catalog_filtered_ = false;
+  // These two are about the time since the last repair began.
+  bool has_instances_ = false;
+  bool has_refusal_ = false;
+  bool is_all_refused_ = false;  // as of the last time that nothing was left to write
   bool has_caught_up_ = false;
   bool has_selected_ = false;
   std::size_t written_ = 0;
