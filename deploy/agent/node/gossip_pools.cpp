@@ -78,6 +78,17 @@ pool_plan wan_plan(const agent_config& config, const std::string& id) {
           config.reconnect_timeout_wan};
 }
 
+std::vector<pool_plan> plans_of(const agent_config& config) {
+  std::vector<pool_plan> plans{lan_plan(config, config.node_id)};
+  if (config.server && config.ports.serf_wan > 0)
+    plans.push_back(wan_plan(config, config.node_id));
+  return plans;
+}
+
+fs::path pool_file(const fs::path& data_dir, const pool_plan& plan, const char* extension) {
+  return data_dir / "serf" / (std::string(plan.file_name) + extension);
+}
+
 // The keyring on disk wins over the key of the configuration, which only begins one.
 result<std::vector<std::string>> find_keys(const agent_config& config, const fs::path& file) {
   const bool is_kept = !config.disable_keyring_file;
@@ -167,8 +178,7 @@ result<actors::gossip_member_settings> member_settings(const agent_config& confi
   made.pool.frames.encrypts_outgoing = config.encrypt_verify_outgoing;
   if (plan.kind == gossip::serf::pool_kind::wan)
     made.pool.stream_timeout = stream_timeout_wan;
-  const auto folder = data_dir / "serf";
-  const auto key_file = folder / (std::string(plan.file_name) + ".keyring");
+  const auto key_file = pool_file(data_dir, plan, ".keyring");
   auto keys = find_keys(config, key_file);
   if (!keys)
     return keys.error();
@@ -181,7 +191,7 @@ result<actors::gossip_member_settings> member_settings(const agent_config& confi
     made.bind.port = 0;
   }
   if (!config.dev)
-    made.snapshot_file = (folder / (std::string(plan.file_name) + ".snapshot")).string();
+    made.snapshot_file = pool_file(data_dir, plan, ".snapshot").string();
   return made;
 }
 
@@ -223,16 +233,27 @@ result<std::unique_ptr<gossip_pools>> gossip_pools::start(caf::actor_system& sys
 result<void> gossip_pools::check(const agent_config& config) {
   auto without_files = config;
   without_files.disable_keyring_file = true;
-  std::vector<pool_plan> plans{lan_plan(config, config.node_id)};
-  if (config.server && config.ports.serf_wan > 0)
-    plans.push_back(wan_plan(config, config.node_id));
-  for (const auto& plan : plans) {
+  for (const auto& plan : plans_of(config)) {
     const auto settings = member_settings(without_files, plan, config.node_id, {});
     if (!settings)
       return settings.error();
     if (const auto valid = gossip::validate(settings->pool); !valid)
       return failure{errc::bad_request,
                      "gossip_" + std::string(settings->network) + ": " + valid.error().detail};
+  }
+  return {};
+}
+
+result<void> gossip_pools::check_files(const agent_config& config) {
+  auto without_key = config;  // which would be written to a new keyring
+  without_key.encrypt.clear();
+  for (const auto& plan : plans_of(config)) {
+    if (const auto keys = find_keys(without_key, pool_file(config.data_dir, plan, ".keyring"));
+        !keys)
+      return keys.error();
+    if (const auto read = storage::read_if_present(pool_file(config.data_dir, plan, ".snapshot"));
+        !read)
+      return read.error();
   }
   return {};
 }

@@ -25,6 +25,9 @@ class gossip_pools {
   // The faults in the settings that start() would fail with. Touches no file.
   static messages::result<void> check(const agent_config& config);
 
+  // The same for the files in the data directory. Changes none.
+  static messages::result<void> check_files(const agent_config& config);
+
   // Listens. Fails with a line for the operator.
   static messages::result<std::unique_ptr<gossip_pools>> start(
       caf::actor_system& system, actors::io_thread& home, const agent_config& config,

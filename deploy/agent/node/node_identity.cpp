@@ -23,6 +23,17 @@ namespace troupe::agent {
 
 namespace {
 
+constexpr const char* node_id_file = "node-id";
+
+messages::result<std::string> read_node_id(const std::filesystem::path& data_dir) {
+  auto id = storage::read_if_present(data_dir / node_id_file);
+  if (id) {
+    id->erase(id->find_last_not_of(" \t\r\n") + 1);
+    id->erase(0, id->find_first_not_of(" \t\r\n"));
+  }
+  return id;
+}
+
 void describe_program(const agent_config& config, messages::AgentSelf& self) {
   auto& stats = *self.mutable_stats();
   auto& build = *stats["build"].mutable_values();
@@ -69,26 +80,28 @@ std::string random_uuid() {
   return text;
 }
 
+messages::result<std::string> known_node_id(const agent_config& config,
+                                            const std::filesystem::path& data_dir) {
+  if (!config.node_id.empty())
+    return config.node_id;
+  auto id = read_node_id(data_dir);
+  if (!id || id->empty() || messages::is_uuid(*id))
+    return id;
+  return messages::failure{
+      messages::errc::corrupt,
+      fmt::format("{} does not contain a valid node ID: {}. Write the ID that `troupe catalog "
+                  "nodes -detailed` shows into it, or delete it to join with a new one",
+                  (data_dir / node_id_file).string(), messages::go_quote(*id))};
+}
+
 messages::result<std::string> node_id(const agent_config& config,
                                       const std::filesystem::path& data_dir) {
-  const auto file = data_dir / "node-id";
-  auto stored = storage::read_if_present(file);
-  if (!stored && config.node_id.empty())
-    return stored;
-  std::string kept = stored ? *stored : "";
-  kept.erase(kept.find_last_not_of(" \t\r\n") + 1);
-  kept.erase(0, kept.find_first_not_of(" \t\r\n"));
-  const std::string id = !config.node_id.empty() ? config.node_id
-                         : !kept.empty()         ? kept
-                                                 : random_uuid();
-  if (!messages::is_uuid(id))
-    return messages::failure{
-        messages::errc::corrupt,
-        fmt::format("{} does not contain a valid node ID: {}. Write the ID that `troupe catalog "
-                    "nodes -detailed` shows into it, or delete it to join with a new one",
-                    file.string(), messages::go_quote(id))};
-  if (id != kept) {
-    if (auto written = storage::write_durably(file, id); !written)
+  auto known = known_node_id(config, data_dir);
+  if (!known)
+    return known;
+  const std::string id = known->empty() ? random_uuid() : *known;
+  if (const auto stored = read_node_id(data_dir); !stored || *stored != id) {
+    if (auto written = storage::write_durably(data_dir / node_id_file, id); !written)
       return written.error();
   }
   return id;

@@ -16,6 +16,10 @@ namespace troupe::agent {
 messages::result<std::string> node_id(const agent_config& config,
                                       const std::filesystem::path& data_dir);
 
+// The same without a new one, and without a write. Empty: there is none yet.
+messages::result<std::string> known_node_id(const agent_config& config,
+                                            const std::filesystem::path& data_dir);
+
 std::string random_uuid();
 
 // The node's row of the catalog, without indexes.

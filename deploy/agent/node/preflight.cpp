@@ -18,6 +18,7 @@
 #include "deploy/agent/enrollment/credential_files.hpp"
 #include "deploy/agent/enrollment/enrollment.hpp"
 #include "deploy/agent/node/consul_state.hpp"
+#include "deploy/agent/node/data_checks.hpp"
 #include "deploy/agent/node/dns_front.hpp"
 #include "deploy/agent/node/gossip_pools.hpp"
 #include "deploy/agent/node/host_checks.hpp"
@@ -40,8 +41,9 @@ messages::failure refused_definition(std::string_view kind, const std::string& n
           fmt::format("{} {}: {}", kind, messages::go_quote(name), why)};
 }
 
-// What the registry would refuse once the agent runs.
-result<void> preflight_definitions(agent_config& config) {
+// What the registry would refuse once the agent runs. Returns the checks whose service is not in
+// the configuration.
+result<std::vector<messages::CheckDefinition>> plan_definitions(agent_config& config) {
   const auto rules = check_rules_of(config);
   const auto ports =
       actors::port_range{config.ports.sidecar_min_port, config.ports.sidecar_max_port};
@@ -68,6 +70,7 @@ result<void> preflight_definitions(agent_config& config) {
     for (const auto& sidecar : plan->sidecar)
       services[sidecar.service.id()] = sidecar.service;
   }
+  std::vector<messages::CheckDefinition> unattached;
   for (const auto& each : config.check_definitions) {
     if (const auto valid = actors::validate_lone_check(each, rules); !valid)
       return refused_definition("check", each.name(), valid.error().detail);
@@ -78,9 +81,32 @@ result<void> preflight_definitions(agent_config& config) {
       return refused_definition("check", each.name(), plan.error().detail);
     warn(*plan);
     if (service == nullptr && !each.service_id().empty())
-      config.warnings.push_back(fmt::format(
-          "check {}: the agent will not start unless service {} was registered through the API",
-          messages::go_quote(each.name()), messages::go_quote(each.service_id())));
+      unattached.push_back(each);
+  }
+  return unattached;
+}
+
+result<void> preflight_definitions(agent_config& config) {
+  const auto unattached = plan_definitions(config);
+  if (!unattached)
+    return unattached.error();
+  for (const auto& each : *unattached)
+    config.warnings.push_back(fmt::format(
+        "check {}: the agent will not start unless service {} was registered through the API",
+        messages::go_quote(each.name()), messages::go_quote(each.service_id())));
+  return {};
+}
+
+result<void> preflight_checked_services(agent_config& config) {
+  const auto unattached = plan_definitions(config);
+  const auto stored = unattached ? stored_service_ids(config.data_dir) : unattached.error();
+  if (!stored)
+    return stored.error();
+  for (const auto& each : *unattached) {
+    if (!stored->contains(each.service_id()))
+      return refused_definition(
+          "check", each.name(),
+          "ServiceID " + messages::go_quote(each.service_id()) + " does not exist");
   }
   return {};
 }
@@ -216,7 +242,11 @@ result<void> preflight_start(agent_config config) {
   }
   if (!config.warnings.empty())
     return messages::failure{messages::errc::bad_request, config.warnings.front()};
-  return check_host_access(config);
+  for (const auto check : {check_host_access, check_data_files}) {
+    if (auto valid = check(config); !valid)
+      return valid;
+  }
+  return preflight_checked_services(config);
 }
 
 result<void> preflight_lists(agent_config config) {
