@@ -223,3 +223,29 @@ def test_a_snapshot_of_state_format_5_is_restored_with_its_history(server_on):
     assert server.put("/v1/operator/upgrade/finalize").status == 200
     assert server.put("/v1/snapshot", (RELEASES / "state_format_5.snap").read_bytes()).status == 200
     expect_the_history_of_state_format_5(server)
+
+
+def expect_the_state_of_0_13_0(server):
+    """state_format_5, continued by 0.13.0: the registration is in its Raft snapshot, and the key follows in its log."""
+    expect_the_history_of_state_format_5(server)
+    [instance] = server.get("/v1/health/service/api?passing").json()
+    assert instance["Service"]["Locality"] == {"Region": "eu", "Zone": "a"}
+    assert server.get("/v1/kv/continued-by?raw").text == "0.13.0"
+
+
+def test_the_data_of_0_13_0_opens(server_on):
+    server = server_on("release_0_13_0")
+    expect_the_state_of_0_13_0(server)
+    assert server.get("/v1/agent/checks").json()["service:api"]["Output"] == "ready"
+    server.kill()
+    server.start()
+    expect_the_state_of_0_13_0(server)
+
+
+def test_a_snapshot_of_0_13_0_is_restored(server_on):
+    server = server_on("state_format_5")
+    # The agent would remove an instance of its node that it does not know.
+    service = {"Name": "api", "Locality": {"Region": "eu", "Zone": "a"}, "Check": {"TTL": "1h", "Status": "passing"}}
+    assert server.put("/v1/agent/service/register", service).status == 200
+    assert server.put("/v1/snapshot", (RELEASES / "release_0_13_0.snap").read_bytes()).status == 200
+    expect_the_state_of_0_13_0(server)
