@@ -22,7 +22,7 @@ def reach(start, end, leader="one"):
 
 
 REVOKED = event("revoke", 1, True)
-THREE_ITEMS = [event("lookup", 1, 3, server, "own state") for server in ("s1", "s2", "s3")]
+THREE_ITEMS = [event("stored", 1, 3, server) for server in ("s1", "s2", "s3")]
 
 
 @pytest.mark.parametrize(
@@ -84,6 +84,7 @@ def test_a_denial_before_the_revocation_is_a_violation():
         ([*THREE_ITEMS, event("lookup", 2, None), event("lookup", 3, 3)], False),
         ([*THREE_ITEMS, event("lookup", 0, 2, takes=5)], False),
         ([*THREE_ITEMS[:2], event("lookup", 2, 2)], False),
+        ([*THREE_ITEMS[:2], event("lookup", 1, 3, "s3"), event("lookup", 2, 2, "s3")], False),  # s3 forwarded the first
         ([*THREE_ITEMS, event("lookup", 2, 2, via="DNS")], False),
         ([*THREE_ITEMS, event("lookup", 2, 3, via="DNS"), event("lookup", 3, 2, via="DNS")], True),
     ],
@@ -160,3 +161,9 @@ def test_an_agent_whose_reads_keep_failing_must_list_a_problem(at, listed, expec
 def test_an_agent_with_any_failing_probe_must_list_a_problem(kind, good, bad, at, listed, expected):
     probes = [event(kind, start, good if start > 20 else bad) for start in range(0, 30, 2)]
     assert violates(problems.failed_probes_are_listed, *probes, event("problems", at, listed)) == expected
+
+
+@pytest.mark.parametrize(("at", "expected"), [(32, False), (46, True)])
+def test_failing_probes_count_from_a_restart(at, expected):
+    probes = [event("lookup", start, None) for start in range(0, 50, 2)]
+    assert violates(problems.failed_probes_are_listed, *probes, event("resume", 30, None), event("problems", at, [])) == expected

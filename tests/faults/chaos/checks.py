@@ -88,17 +88,19 @@ def grants_hold(history):
 def items_on_all_servers(history, datacenter):
     """(time, count), both rising. The first item is there from the start."""
     shown, steps = collections.Counter(), [(-math.inf, 1)]
-    for event in sorted(history.grouped("lookup", "via", "subject")["own state", datacenter], key=lambda event: event.end):
-        shown[event.node] = max(shown[event.node], event.value or 0)
+    for event in sorted(history.grouped("stored", "subject")[datacenter,], key=lambda event: event.end):
+        shown[event.node] = max(shown[event.node], event.value)
         if len(shown) == SERVERS and min(shown.values()) > steps[-1][1]:
             steps.append((event.end, min(shown.values())))
     return steps
 
 
 def nothing_is_absent(history):
-    """Even a stale read must have the items that every server has shown before. A cache must have those that it has shown, too."""
+    """Even a stale read must have the items that every server has stored before. A cache must have those that it has shown, too."""
     verdict = Verdict(3, "no healthy instance or existing key is reported absent")
     existing = {name: items_on_all_servers(history, name) for (name,) in history.grouped("lookup", "subject")}
+    for name, steps in existing.items():
+        verdict.judged[f"items on all servers of {name}"] = steps[-1][1]
     for (node, via, name), events in history.grouped("lookup", "node", "via", "subject").items():
         known, shown, offending = [event for event in events if event.value is not None], 1, []
         for event in known:

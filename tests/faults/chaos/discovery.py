@@ -91,6 +91,14 @@ class Discovery:
         start = self.history.now()
         self.history.record("lookup", start, node.label, via, name, *next(results))
 
+    def read_stored(self, server, api):
+        """An outdated server forwards stale reads, so a response proves its own state only up to its applied index."""
+        start, keys = self.history.now(), api.get(f"{KEYS}&stale")
+        if keys.status != 200 or (own := api.get("/v1/agent/self")).status != 200:
+            return
+        if int(own.json()["Stats"].get("raft", {}).get("applied_index", 0)) >= int(keys.headers["x-consul-index"]):
+            self.history.record("stored", start, server.label, subject=server.datacenter, value=count_in(keys))
+
     def call(self, node, upstream):
         start = self.history.now()
         with node.network.entered():
@@ -103,12 +111,14 @@ class Discovery:
         for node in self.topology.nodes:
             own, (remote,) = node.datacenter, self.counts.keys() - {node.datacenter}
             lookups = [
-                ("own state" if node.is_server else "stale keys", own, reads(node, f"{KEYS}&stale")),
+                ("stale keys", own, reads(node, f"{KEYS}&stale")),
                 ("remote keys", remote, reads(node, f"{KEYS}&stale&dc={remote}")),
                 ("all datacenters", remote, merged_reads(node, remote)),
                 ("DNS", own, resolutions(node)),
             ]
-            if not node.is_server:
+            if node.is_server:
+                yield Worker(functools.partial(self.read_stored, node, Api(node, 3)), 1.5, node)
+            else:
                 lookups += [
                     ("watch", own, reads(node, f"{HEALTH}&stale", blocking=True)),
                     ("watch of all datacenters", remote, merged_reads(node, remote, blocking=True)),

@@ -45,6 +45,7 @@ def killed(run, nodes):
         yield
         for node in nodes:
             node.start()
+            run.history.record("resume", run.history.now(), node.label)
         for node in nodes:
             retry([node], "GET", "/", until=lambda response: response.status)
 

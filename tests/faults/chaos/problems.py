@@ -136,7 +136,7 @@ def failed_probes_are_listed(history):
             verdict.judged[node] += len(probes)
             for failed in failing_series(probes):
                 during = [each for each in lists[node,] if failed[0].start + PROBE_SECONDS < each.start and each.end < failed[-1].start]
-                # A stopped process sees no failure, and gives no status either.
+                # A paused or killed process sees no failure, and gives no status either.
                 during = [each for each in during if not any(0 < each.end - up.start < PROBE_SECONDS for up in resumes[node,])]
                 verdict.report(f"{node} is OK while {kind} {via} fails", [each for each in during if not each.value], failed[0], failed[-1])
     return verdict
