@@ -18,7 +18,7 @@ inline constexpr std::string_view lock_key_prefix = "troupe/sync/";
 inline constexpr std::string_view lock_key_suffix = "/.lock";
 // The value is an RFC 3339 time, or this. It is empty under a replica that sends no heartbeats.
 inline constexpr std::string_view no_heartbeat_yet = "none";
-// Follows the time while the node has instances that the sync cannot read or update.
+// Follows the time while the sync cannot read or update some instances, or can write none.
 inline constexpr std::string_view incomplete_suffix = " incomplete";
 
 // Empty: the key is not a sync's lock.
