@@ -2,6 +2,7 @@
 
 import functools
 import itertools
+import math
 
 from faults.chaos.api import Api, retry, summary
 from faults.chaos.topology import DNS_PORT
@@ -29,6 +30,12 @@ def count_in(response):
     if response.status == 200:
         return first_missing(map(number_of, response.json()))
     return 0 if response.status == 404 else None
+
+
+def applied_index(api):
+    """0: unknown."""
+    response = api.get("/v1/agent/self")
+    return int(response.json()["Stats"].get("raft", {}).get("applied_index", 0)) if response.status == 200 else 0
 
 
 def reads(node, path, blocking=False):
@@ -91,13 +98,19 @@ class Discovery:
         start = self.history.now()
         self.history.record("lookup", start, node.label, via, name, *next(results))
 
-    def read_stored(self, server, api):
-        """An outdated server forwards stale reads, so a response proves its own state only up to its applied index."""
-        start, keys = self.history.now(), api.get(f"{KEYS}&stale")
-        if keys.status != 200 or (own := api.get("/v1/agent/self")).status != 200:
-            return
-        if int(own.json()["Stats"].get("raft", {}).get("applied_index", 0)) >= int(keys.headers["x-consul-index"]):
-            self.history.record("stored", start, server.label, subject=server.datacenter, value=count_in(keys))
+    def stored_counts(self, name):
+        """Records what each server has applied. Its stale reads do not show that, because an outdated server forwards them."""
+        apis = {server.label: Api(server, 1) for server in self.topology.datacenters[name].servers}
+        count, barrier = None, math.inf
+        for reader in itertools.cycle(apis.values()):
+            start, next_count = self.history.now(), count_in(reader.get(f"{KEYS}&stale"))
+            applied = {label: applied_index(api) for label, api in apis.items()}
+            for label, index in applied.items():
+                if count and index and index >= barrier:
+                    self.history.record("stored", start, label, subject=name, value=count)
+            # Whichever server responded has applied those items. After a restore, the response's index is not the log's.
+            count, barrier = next_count, max(index or math.inf for index in applied.values())
+            yield
 
     def call(self, node, upstream):
         start = self.history.now()
@@ -108,6 +121,7 @@ class Discovery:
     def workers(self):
         for name in self.counts:
             yield Worker(functools.partial(self.publish, name), self.period, writes=True)
+            yield Worker(functools.partial(next, self.stored_counts(name)), 1)
         for node in self.topology.nodes:
             own, (remote,) = node.datacenter, self.counts.keys() - {node.datacenter}
             lookups = [
@@ -116,9 +130,7 @@ class Discovery:
                 ("all datacenters", remote, merged_reads(node, remote)),
                 ("DNS", own, resolutions(node)),
             ]
-            if node.is_server:
-                yield Worker(functools.partial(self.read_stored, node, Api(node, 3)), 1.5, node)
-            else:
+            if not node.is_server:
                 lookups += [
                     ("watch", own, reads(node, f"{HEALTH}&stale", blocking=True)),
                     ("watch of all datacenters", remote, merged_reads(node, remote, blocking=True)),
