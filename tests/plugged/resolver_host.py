@@ -9,6 +9,7 @@ import contextlib
 import os
 import pathlib
 import re
+import shlex
 import shutil
 import socket
 import subprocess
@@ -173,9 +174,9 @@ class Unbound(Host):
 def check_that_changes_show_at_once(service, address):
     name = f"{service}.service.consul"
     assert addresses(name) == set()
-    run(f"{BINARY} services register -name={service} -address={address}")
+    run(f"{shlex.quote(str(BINARY))} services register -name={service} -address={address}")
     assert addresses(name) == {address}, "NXDOMAIN was cached, or the answer was rejected"
-    run(f"{BINARY} services deregister -id={service}")
+    run(f"{shlex.quote(str(BINARY))} services deregister -id={service}")
     wait_for(lambda: not run(f"dig @127.0.0.1 -p 8600 +short {name}"), what="the deregistration")
     assert addresses(name) == set(), "the address was cached"
 
