@@ -15,6 +15,7 @@ from support.agent import wait_for
 DNS_PORT = 8600
 # Longer than it takes to notice a failure here.
 NOTICED_S = 15
+HOLD_S_MAX = 30
 
 
 @dataclasses.dataclass
@@ -41,6 +42,7 @@ class tenant:
         self.settings = json.loads((node.home / "agent.json").read_text())
         self.names = itertools.count(1)
         self.held = {"web": holding(port=8000), "db": holding(port=0)}
+        self.returns = []  # when each outage ended
 
     def change(self, service, after, **how):
         self.held[service] = dataclasses.replace(self.held[service], since=time.monotonic(), after=after, **how)
@@ -90,7 +92,12 @@ class tenant:
         self.change_all(after, is_reached=False)
 
     def find(self, after):
+        self.returns.append(time.monotonic())
         self.change_all(after, is_reached=True)
+
+    def may_be_held(self, seconds, now):
+        """Whether an exclusion with this hold may still stand. The first outage earns none, the second 2 s, and each further one doubles it."""
+        return len(self.returns) > 1 and now < self.returns[-1] + min(seconds, 2 ** (len(self.returns) - 1), HOLD_S_MAX)
 
     def end(self, after, how):
         self.lose(after)

@@ -1,6 +1,7 @@
 """Who watches a datacenter from outside: whether what it shows is what is, and whether who waits is answered."""
 import http.client
 import json
+import re
 import socket
 import struct
 import threading
@@ -30,6 +31,14 @@ def resolve(node, service):
     return found
 
 
+def stated_hold(failing):
+    """The seconds for which a node must respond to return, if only that keeps its instance out; else 0."""
+    if [check["Type"] for check in failing] != ["exclusion"]:
+        return 0
+    found = re.search(r"must respond for (\d+)s", failing[0]["Output"])
+    return int(found[1]) if found else 0
+
+
 class judge(threading.Thread):
     """Compares what one agent shows of all the others with what they hold, again and again."""
 
@@ -40,6 +49,8 @@ class judge(threading.Thread):
         self.open_since = time.monotonic()  # there are servers that answer, and a leader
         self.wrong_since = {}  # (tenant, service, how it was asked): when
         self.longest = {}  # (what happened, how it was asked): (seconds, what was wrong)
+        self.failing = {}  # (address, service): the checks that did not pass in the last response
+        self.holds = set()  # the lengths of those that explained a result
         self.looks = 0
         self.failure = None
 
@@ -52,15 +63,16 @@ class judge(threading.Thread):
 
     def shown(self):
         """For each service and way to ask: the instances by address."""
-        all_shown = {}
+        all_shown, self.failing = {}, {}
         for service in SERVICES:
             rows = all_shown[service, "health"] = {}
             said = self.observer.get(f"/v1/health/service/{service}", timeout=1)
             if said.status != 200:
                 raise OSError(said.text)
             for row in said.json():
-                passing = all(check["Status"] == "passing" for check in row["Checks"])
-                rows.setdefault(row["Node"]["Address"], []).append((row["Service"]["Port"], passing))
+                failing = [check for check in row["Checks"] if check["Status"] != "passing"]
+                self.failing.setdefault((row["Node"]["Address"], service), []).extend(failing)
+                rows.setdefault(row["Node"]["Address"], []).append((row["Service"]["Port"], not failing))
             rows = all_shown[service, "catalog"] = {}
             for row in self.observer.get(f"/v1/catalog/service/{service}", timeout=1).json():
                 rows.setdefault(row["Address"], []).append((row["ServicePort"], None))
@@ -95,11 +107,18 @@ class judge(threading.Thread):
         if is_held.is_shown_as(seen, now) or one.held[service] is not is_held:
             self.wrong_since.pop(key, None)
             return
+        failing = self.failing.get((one.node.address, service), [])
+        hold = stated_hold(failing)
+        if one.may_be_held(hold, now) and is_held.is_passing and seen == ([] if how == "dns" else [(is_held.port, False)]):
+            self.holds.add(hold)
+            self.wrong_since.pop(key, None)
+            return
         began = max(self.wrong_since.setdefault(key, now), self.open_since, is_held.since)
         so_long = time.monotonic() - began
         row = (is_held.after, how)
         if so_long > self.longest.get(row, (0, ""))[0]:
-            self.longest[row] = (so_long, f"{one.node.name} {service}: {is_held}, shown as {seen}")
+            causes = {check["CheckID"]: check["Output"] for check in failing}
+            self.longest[row] = (so_long, f"{one.node.name} {service}: {is_held}, shown as {seen} with {causes}")
 
     def stop(self):
         self.ended.set()
