@@ -45,7 +45,7 @@ raft_core::raft_core(raft_options options, messages::HardState stored, const sto
   ensure(options_.applied_index <= log_.last().index);
   commit_index_ = std::max(log_.snapshot().index, options_.applied_index);
   told_committed_ = commit_index_;
-  if (log_.last().index.value > 0 && !hard_state_.refilling())
+  if (log_.last().index.value > 0 && !hard_state_.refilling() && !options_.served_newer_state)
     complete_at_ = options_.replay_target;
   read_configurations();
   if (log_.last().index.value == 0 && hard_state_.has_first_servers()) {

@@ -78,6 +78,7 @@ void publish_opened_state(const raft_group_needs& needs, time_point current_at) 
   shared.set_generation(needs.identity.generation);
   shared.set_current_at(current_at);
   shared.set_complete(applied.value > 0 && applied >= needs.options.replay_target.index &&
+                      !needs.options.served_newer_state &&
                       !needs.storage.log->hard_state().refilling());
   shared.set_facts(machine.facts());
   machine.observe_policy([&shared](std::uint64_t index) { shared.set_policy_index(index); });

@@ -30,6 +30,8 @@ struct raft_options {
   messages::log_index applied_index;
   // The last entry that this server may have served before it started.
   log_position replay_target;
+  // It may also have served entries that its log lacks, by forwarding reads.
+  bool served_newer_state = false;
   // Whether there were other voters before the start. A log that has lost entries may not show it.
   bool had_other_voters = false;
 

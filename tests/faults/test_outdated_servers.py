@@ -1,6 +1,7 @@
 """Client agents and a server that has lost the other servers, but still responds to them."""
 
 import json
+import signal
 import time
 from concurrent.futures import ThreadPoolExecutor
 
@@ -128,7 +129,8 @@ def test_a_read_that_waits_at_an_outdated_server_moves_to_a_current_one(start_da
         assert [read.result(REVOKED_WITHIN_S).text for read in reads] == ["2", "2"]
 
 
-def test_a_server_that_hears_no_leader_reads_from_another_and_does_not_go_back(scene):
+def revoke_at_forwarding_server(scene):
+    """The follower gets no log entries, but can forward reads."""
     server = scene.client = scene.follower
     wait_for(lambda: scene.authorized() and scene.statuses() == {200})
     block(server)
@@ -139,12 +141,64 @@ def test_a_server_that_hears_no_leader_reads_from_another_and_does_not_go_back(s
         return ask(server, "GET", "/v1/kv/key?stale", scene.token["SecretID"]).status
 
     wait_for(lambda: scene.authorized() is False and status() == 403, REVOKED_WITHIN_S, what="the revocations")
+    return server, status
+
+
+def stop(node):
+    node.process.send_signal(signal.SIGINT)
+    assert node.expect_end(30) == 1  # as Consul, when it stops without leaving
+
+
+def start_alone(scene, server):
+    block(server, *scene.quorum)
+    server.start()
+    wait_for(lambda: server.get("/v1/status/leader").text == json.dumps(""), 30, what="the server's API")
+
+
+def test_a_server_that_hears_no_leader_reads_from_another_and_does_not_go_back(scene):
+    server, status = revoke_at_forwarding_server(scene)
     assert server.get("/v1/kv/key?stale&raw").text == "2"
     assert ask(server, "GET", "/v1/agent/self", scene.token["SecretID"]).status == 403
     block(server, *scene.quorum)
     assert [status() for _ in range(2)] == [500, 500]
     assert [ask(server, "GET", "/v1/agent/self", token).status for token in (scene.token["SecretID"], ROOT)] == [403, 200]
     assert not scene.authorized()
+
+
+@pytest.mark.parametrize("crashes", [False, True], ids=["stop", "crash"])
+def test_a_restart_does_not_undo_revocations_that_a_server_has_forwarded(scene, crashes):
+    server, status = revoke_at_forwarding_server(scene)
+    marker = server.disk / "data" / "seen-state.newer"
+    if crashes:
+        wait_for(marker.exists)
+    for _ in range(2):  # the second run has forwarded nothing
+        server.kill() if crashes else stop(server)
+        start_alone(scene, server)
+        assert not scene.authorized()
+        assert 200 not in scene.statuses()
+    assert f"stop it and delete {marker}" in server.log_text()
+
+    block(server)
+    wait_for(lambda: not marker.exists(), 30, what="the server to catch up without a read")
+    assert scene.authorized() is False and status() == 403
+    server.kill() if crashes else stop(server)
+    start_alone(scene, server)
+    assert server.get("/v1/kv/key?stale&raw").text == "2"
+
+
+def test_a_server_that_has_forwarded_revocations_can_recover_a_lost_quorum(scene):
+    server, _ = revoke_at_forwarding_server(scene)
+    stop(server)
+    for lost in scene.quorum:
+        lost.kill()
+    data = server.disk / "data"
+    assert (data / "seen-state.newer").exists()
+    (data / "raft").mkdir(exist_ok=True)
+    peer = {"id": (data / "node-id").read_text().strip(), "address": f"{server.address}:8300"}
+    (data / "raft" / "peers.json").write_text(json.dumps([peer]))
+    server.start()
+    wait_for(lambda: not (data / "seen-state.newer").exists(), 30, what="the recovery")
+    wait_for(lambda: server.get("/v1/kv/key?stale&raw").text == "1", 30)
 
 
 def test_reads_move_to_a_new_leader_before_the_link_to_the_old_one_times_out(start_datacenter):

@@ -32,16 +32,20 @@ void rpc_actors::track_seen_state(actors::link::link_options& options) {
                       std::chrono::ceil<std::chrono::milliseconds>(elections)));
   const auto files = std::make_shared<seen_state_files>(data.directory->path(), config.datacenter);
   files->load(seen);
-  seen_state_guard = {nullptr, [files, &seen, is_client = !config.server](void*) {
-                        if (is_client)  // a server's log says when its cluster was last live
+  seen_state_guard = {nullptr, [files, &seen, server = options.server](void*) {
+                        if (server != nullptr)  // its log says when its cluster was last live
+                          files->save_marker(*server);
+                        else
                           files->save(seen, true);
                         seen.reset({}, nullptr);
                       }};
   auto& home = *host.threads.front();
-  home.post([&home, files, &seen] {
-    repeat_disk_work(home, [files, &seen] {
+  home.post([&home, files, &seen, server = options.server] {
+    repeat_disk_work(home, [files, &seen, server] {
       storage::process_disk_reserve().refresh();
       files->save(seen, false);
+      if (server != nullptr)
+        files->save_marker(*server);
     });
   });
 }

@@ -24,6 +24,7 @@
 #include "deploy/agent/enrollment/local_ca.hpp"
 #include "deploy/agent/node/node_identity.hpp"
 #include "deploy/agent/node/node_parts.hpp"
+#include "deploy/agent/node/seen_state_files.hpp"
 #include "deploy/agent/node/snapshot_stores.hpp"
 #include "messages/network/host_port.hpp"
 #include "messages/version.hpp"
@@ -88,6 +89,7 @@ result<void> server_actors::start_raft() {
   needs.storage = data.storage;
   needs.options = raft_options_of(config, data.id);
   data.give_cluster(needs);
+  needs.options.served_newer_state = has_served_newer_state(data.directory->path());
   needs.random_seed = actors::random_seed();
   needs.shared = &view.leads;
   needs.watchers = &watchers;

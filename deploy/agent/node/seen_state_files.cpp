@@ -5,9 +5,9 @@
 #include <utility>
 
 #include "actors/runtime/failed_sync.hpp"
+#include "actors/runtime/leadership.hpp"
 #include "actors/runtime/outside.hpp"
 #include "actors/telemetry/log.hpp"
-#include "storage/data_dir/checked_file.hpp"
 
 namespace troupe::agent {
 
@@ -16,6 +16,7 @@ namespace {
 namespace history = actors::history;
 
 constexpr std::string_view remote_prefix = "seen-state-";
+constexpr std::string_view marker_name = "seen-state.newer";
 
 storage::checked_fields seen_fields(const history::memory& known) {
   using std::to_string;
@@ -66,8 +67,15 @@ bool is_save_due(history::memory saved, const history::memory& known) {
 
 }  // namespace
 
+bool has_served_newer_state(const std::filesystem::path& data_dir) {
+  std::error_code error;
+  return std::filesystem::exists(data_dir / marker_name, error) || error;
+}
+
 seen_state_files::seen_state_files(std::filesystem::path data_dir, std::string datacenter)
-    : data_dir_(std::move(data_dir)), datacenter_(std::move(datacenter)) {}
+    : data_dir_(std::move(data_dir)),
+      datacenter_(std::move(datacenter)),
+      has_marker_(has_served_newer_state(data_dir_)) {}
 
 std::filesystem::path seen_state_files::file_of(const std::string& datacenter) const {
   return data_dir_ /
@@ -75,6 +83,12 @@ std::filesystem::path seen_state_files::file_of(const std::string& datacenter) c
 }
 
 void seen_state_files::load(actors::seen_state& into) {
+  if (has_marker_)
+    actors::log::warn(
+        "agent: this server has seen a newer state than its own, and serves no reads from its own "
+        "until it has caught up with a leader. To accept that revoked access may return, stop it "
+        "and delete {}",
+        (data_dir_ / marker_name).string());
   std::vector datacenters{datacenter_};
   std::error_code ignored;
   for (const auto& entry : std::filesystem::directory_iterator(data_dir_, ignored)) {
@@ -110,14 +124,28 @@ void seen_state_files::save(const actors::seen_state& from, bool all) {
       known.live_at += clock_step;
     auto fields = seen_fields(known);
     fields["datacenter"] = datacenter;
-    const auto done =
-        actors::exit_if_sync_failed(storage::write_checked_file(file_of(datacenter), fields));
-    if (done)
+    if (write(file_of(datacenter), fields))
       saved = core.known();
-    if (!std::exchange(has_failed_, !done) && !done)
-      actors::log::warn("agent: cannot store {}: {}", file_of(datacenter).string(),
-                        done.error().detail);
   }
+}
+
+void seen_state_files::save_marker(const actors::leadership& server) {
+  const auto file = data_dir_ / marker_name;
+  if (const auto relayed = server.seen().relayed_index(); relayed > server.shown_index()) {
+    has_marker_ = has_marker_ || write(file, {{"index", std::to_string(relayed)}});
+  } else if (has_marker_ && server.is_complete()) {
+    std::error_code error;
+    std::filesystem::remove(file, error);
+    has_marker_ = static_cast<bool>(error);
+  }
+}
+
+bool seen_state_files::write(const std::filesystem::path& file,
+                             const storage::checked_fields& fields) {
+  const auto done = actors::exit_if_sync_failed(storage::write_checked_file(file, fields));
+  if (!std::exchange(has_failed_, !done) && !done)
+    actors::log::warn("agent: cannot store {}: {}", file.string(), done.error().detail);
+  return done.has_value();
 }
 
 }  // namespace troupe::agent

@@ -7,8 +7,12 @@
 #include <string>
 
 #include "actors/runtime/seen_state.hpp"
+#include "storage/data_dir/checked_file.hpp"
 
 namespace troupe::agent {
+
+// Whether a server stopped before its own state had caught up with one that it forwarded reads to.
+bool has_served_newer_state(const std::filesystem::path& data_dir);
 
 class seen_state_files {
  public:
@@ -17,13 +21,17 @@ class seen_state_files {
   void load(actors::seen_state& into);
   // Writes what has changed, or with `all` everything. It may block.
   void save(const actors::seen_state& from, bool all);
+  // Writes or removes the marker that has_served_newer_state() reads. It may block.
+  void save_marker(const actors::leadership& server);
 
  private:
   std::filesystem::path file_of(const std::string& datacenter) const;
+  bool write(const std::filesystem::path& file, const storage::checked_fields& fields);
 
   std::filesystem::path data_dir_;
   std::string datacenter_;
   std::map<std::string, actors::history::memory> saved_;
+  bool has_marker_;
   bool has_failed_ = false;
 };
 
