@@ -69,7 +69,7 @@ class wan_federator_state {
         ask<m::PoolCoordinates>(needs_.wan, m::PoolCoordinatesQuery{},
                                 [this](m::PoolCoordinates& coordinates) {
                                   seen_.coordinates = std::move(coordinates);
-                                  act();
+                                  update_links();
                                 });
       });
     });
@@ -84,14 +84,22 @@ class wan_federator_state {
         });
   }
 
+  // A router fails a request at once for a datacenter without links, so they must exist before it
+  // is published. The response to the query shows that the update has been handled.
+  void update_links() {
+    auto servers = distant_servers(seen_);
+    const auto text = servers.SerializeAsString();
+    if (std::exchange(told_links_, text) == text)
+      return act();
+    caf::anon_send(needs_.links, std::move(servers));
+    self_->request(needs_.links, answer_timeout, m::LinkStatusQuery{})
+        .then([this](const m::LinkStatuses&) { act(); }, [this](const caf::error&) { act(); });
+  }
+
   void act() {
     auto known = read_federation(seen_);
     remember(known);
     needs_.known->store(std::make_shared<const federation>(std::move(known)));
-    const auto servers = distant_servers(seen_);
-    const auto text = servers.SerializeAsString();
-    if (std::exchange(told_links_, text) != text)
-      needs_.tell_links(servers);
     if (const auto missing = missing_in_wan(seen_); !missing.empty() && !joining_)
       bring(missing);
     if (needs_.serves_consul)

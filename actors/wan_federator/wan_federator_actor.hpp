@@ -11,6 +11,7 @@
 #include <caf/fwd.hpp>
 
 #include "actors/gossip_member/interface.hpp"
+#include "actors/rpc/transport/peer_links_actor.hpp"
 #include "actors/runtime/latest.hpp"
 #include "actors/wan_federator/federation.hpp"
 #include "messages/cluster/link.pb.h"
@@ -29,7 +30,7 @@ struct wan_federator_needs {
   bool serves_consul = false;
   gossip_member_actor lan;
   gossip_member_actor wan;
-  std::function<void(const m::KnownServers&)> tell_links;
+  link::peer_links_actor links;
   std::shared_ptr<latest<federation>> known;  // read by the routers, on any thread
   // Gossip does not tell a restarted server of failed members, so it saves the datacenters' names.
   std::vector<std::string> saved = {};

@@ -5,6 +5,7 @@ import socket
 import subprocess
 import threading
 import time
+from concurrent.futures import ThreadPoolExecutor
 
 import pytest
 
@@ -18,7 +19,6 @@ def datacenters(agent):
 
 
 def reaches(agent, datacenter):
-    """A datacenter is listed a moment before the RPC layer knows its servers."""
     return datacenter in datacenters(agent) and agent.get("/v1/catalog/nodes?dc=" + datacenter).status == 200
 
 
@@ -31,6 +31,24 @@ def two(agents):
     for here, there in (one, other), (other, one):
         wait_for(lambda here=here, there=there: reaches(here.servers[0], there.name), what="the other datacenter")
     return one, other
+
+
+def test_a_datacenter_can_be_reached_as_soon_as_it_is_known(agents):
+    here = site(agents, "dc1").server()
+    others = {f"dc{n}": site(agents, f"dc{n}").server() for n in range(2, 10)}
+
+    def first_response(datacenter):
+        def response():
+            text = here.get(f"/v1/status/peers?dc={datacenter}").text
+            return text != "No path to datacenter" and text
+
+        return wait_for(response, every=0, what=datacenter)
+
+    with ThreadPoolExecutor(4) as pool:
+        for name, there in others.items():
+            polls = [pool.submit(first_response, name) for _ in range(4)]
+            assert here.put(f"/v1/agent/join/{wan_address(there)}?wan=1").status == 200
+            assert {poll.result() for poll in polls} == {there.get("/v1/status/peers").text}
 
 
 def test_keys_are_read_and_written_across_from_server_and_client(two):

@@ -219,19 +219,17 @@ void rpc_actors::start_federator() {
                         saved.error().detail);
     return saved.has_value();
   };
-  host.own(actors::wan::spawn_wan_federator(
-      *host.system,
-      {.datacenter = config.datacenter,
-       .node = config.node_name,
-       .serves_consul = config.serve_consul_wan,
-       .lan = members.gossip->lan(),
-       .wan = members.gossip->wan(),
-       .tell_links =
-           [to = links](const actors::m::KnownServers& known) { caf::anon_send(to, known); },
-       .known = view.datacenters,
-       .saved = before->unseen,
-       .saved_lifetime = config.reconnect_timeout_wan,
-       .save = save}));
+  host.own(actors::wan::spawn_wan_federator(*host.system,
+                                            {.datacenter = config.datacenter,
+                                             .node = config.node_name,
+                                             .serves_consul = config.serve_consul_wan,
+                                             .lan = members.gossip->lan(),
+                                             .wan = members.gossip->wan(),
+                                             .links = links,
+                                             .known = view.datacenters,
+                                             .saved = before->unseen,
+                                             .saved_lifetime = config.reconnect_timeout_wan,
+                                             .save = save}));
 }
 
 void server_actors::start_replicators(const actors::router_actor& router) {
