@@ -162,6 +162,8 @@ class raft_core {
   messages::result<void> finalize_upgrade(messages::log_index checked_configuration);
   // The highest feature level that this leader may log.
   unsigned common_vocabulary() const;
+  // Whether this leader knows that every server supports the level. A silent one may be older.
+  bool all_servers_support(unsigned feature_level, time_point now) const;
   // The server that is to become a voter once it has caught up.
   std::optional<messages::server_id> catching_up() const;
 

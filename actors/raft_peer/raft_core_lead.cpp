@@ -49,6 +49,20 @@ unsigned raft_core::common_vocabulary() const {
   return common;
 }
 
+bool raft_core::all_servers_support(unsigned feature_level, time_point now) const {
+  // A server that has stopped may return with another version.
+  constexpr std::chrono::seconds report_lifetime{2};
+  const auto* lead = std::get_if<leader>(&role_);
+  if (!lead)
+    return false;
+  if (const auto finalized = configuration().feature_level(); finalized != 0)
+    return finalized >= feature_level;
+  return std::ranges::all_of(lead->peers, [&](const auto& peer) {
+    return peer.second.vocabulary().value_or(0) >= feature_level &&
+           peer.second.echoed_send_time() >= now - report_lifetime;
+  });
+}
+
 void raft_core::append_own(LogEntry::Kind kind, std::string data, std::uint32_t format) {
   LogEntry entry;
   entry.set_index(log_.last().index.value + 1);

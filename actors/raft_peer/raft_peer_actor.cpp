@@ -243,6 +243,7 @@ void raft_peer_state::flush_soon() {
 
 // The order of the steps is raft_output's contract: see raft_core.hpp.
 void raft_peer_state::carry_out() {
+  propose_cluster_id();
   auto output = core_->take_output(now());
   publish_lease();  // what is sent may end it
   for (auto& message : output.messages_now)

@@ -150,6 +150,7 @@ struct raft_peer_state {
   void reject(const m::RaftMessage& message, const std::string& why);
   void send(m::RaftMessage&& message);
   void note_sender_address(const m::RaftMessage& message);
+  void propose_cluster_id();
   void update_identity();
   void save_identity();
   void describe_cluster(m::RaftStatus& status) const;
@@ -232,6 +233,7 @@ struct raft_peer_state {
   std::optional<installation> to_install_;  // once nothing is written or applied any more
 
   std::optional<storage::cluster_identity> saved_identity_;
+  messages::term cluster_id_proposed_in_;
   std::map<std::string, time_point> rejections_logged_;  // by sender and cause
   counter_metric* rejected_messages_ = nullptr;
 

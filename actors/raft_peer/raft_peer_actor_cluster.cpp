@@ -16,6 +16,7 @@
 #include "messages/go_compat/go_quote.hpp"
 #include "messages/version.hpp"
 #include "storage/data_dir/disk_reserve.hpp"
+#include "storage/log_command.hpp"
 
 namespace troupe::actors::raft {
 
@@ -102,6 +103,20 @@ void raft_peer_state::note_sender_address(const m::RaftMessage& message) {
     return;
   announced_.set_id(message.from());
   announced_.set_address(message.sender_address());
+}
+
+// Ahead of every other command, so that no copy of a log with a write can get another ID.
+void raft_peer_state::propose_cluster_id() {
+  if (needs_->checks->committed_cluster_id != 0 || cluster_id_proposed_in_ == core_->status().term)
+    return;
+  m::Command command;
+  auto& set = *command.mutable_cluster_id();
+  if (!core_->all_servers_support(storage::needed_vocabulary(command), now()))
+    return;
+  set.set_id(needs_->identity.id != 0 ? needs_->identity.id : (*random_)() | 1U);
+  tell_time();
+  if (auto data = storage::to_log(command); data && core_->propose(*std::move(data)))
+    cluster_id_proposed_in_ = core_->status().term;
 }
 
 void raft_peer_state::update_identity() {

@@ -126,6 +126,7 @@ void raft_peer_state::propose(held_proposal wanted) {
     return refuse(wanted.promise, {errc::not_leader, ""});
   if (wanted.feature_level > core_->common_vocabulary())
     return refuse(wanted.promise, feature_level_refusal(wanted.feature_level));
+  propose_cluster_id();
   auto index = core_->propose(std::move(wanted.command));
   if (!index)
     return refuse(wanted.promise, index.error());

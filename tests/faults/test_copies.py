@@ -11,7 +11,7 @@ from faults.chaos.api import Api, retry
 from faults.chaos.injection import dropping
 from support.agent import wait_for
 from support.problems import problem
-from support.recovery import wait_for_own_state
+from support.recovery import cluster_id, wait_for_own_state
 
 
 @pytest.mark.safety
@@ -53,6 +53,14 @@ def write_peers(servers):
         (server.disk / "data/raft/peers.json").write_text(json.dumps(voters))
 
 
+def copy_server(original, copy):
+    if original.is_running:
+        original.pause()
+    shutil.copytree(original.disk / "data", copy.disk / "data")
+    original.go_on()
+    copy.configure(server=True, node_name=original.name)
+
+
 def three_copies(start_datacenter):
     datacenter = start_datacenter(clients=3, **PLAIN)
     originals, copies = datacenter.nodes[:3], datacenter.nodes[3:]
@@ -61,10 +69,7 @@ def three_copies(start_datacenter):
     retry(originals, "PUT", "/v1/kv/key")
     for original, copy in zip(originals, copies, strict=True):
         retry([original], "GET", "/v1/kv/key")
-        original.pause()
-        shutil.copytree(original.disk / "data", copy.disk / "data")
-        original.go_on()
-        copy.configure(server=True, node_name=original.name)
+        copy_server(original, copy)
     return originals, copies
 
 
@@ -132,6 +137,38 @@ def test_servers_that_all_moved_at_once_outlive_the_start_of_a_former_host(start
         assert server.expect_end(60) == 1
     for server in moved:
         retry([server], "PUT", "/v1/kv/key")
+
+
+@pytest.mark.safety
+def test_copies_of_a_cluster_that_lost_a_server_at_its_bootstrap_keep_its_id(start_datacenter):
+    datacenter = start_datacenter(clients=3, **PLAIN)
+    former, moved = datacenter.nodes[:3], datacenter.nodes[3:]
+    for server in datacenter.nodes:
+        server.configure(retry_join=[each.address for each in datacenter.nodes])
+    for server in former:
+        server.slow_disk(100)  # so that one stops before the leader's first commit
+        server.start()
+    leader = retry(former, "GET", "/v1/status/leader", until=lambda response: response.status == 200 and response.json()).json()
+    lost = next(server for server in former if not leader.startswith(server.address + ":"))
+    lost.kill()
+    survivors = [server for server in former if server is not lost]
+    retry(survivors, "PUT", "/v1/kv/key")
+    for original, copy in zip(former, moved, strict=True):
+        copy_server(original, copy)
+    lost.start()
+    identity = wait_for(lambda: (found := cluster_id(survivors[0])) != "none" and found, 30, what="a cluster ID")
+
+    for server in former:
+        server.kill()
+    for server in moved:
+        server.start()
+    for server in moved:
+        retry([server], "GET", "/v1/kv/key")
+        wait_for(lambda server=server: cluster_id(server) != "none", 30, what="a cluster ID")
+        assert cluster_id(server) == identity
+    wait_for(lambda: voters_at(moved[0]) == {each.address for each in moved}, 60, what="the move")
+    survivors[0].start()
+    assert survivors[0].expect_end(60) == 1
 
 
 @pytest.mark.safety

@@ -86,7 +86,7 @@ class autopilot_state {
     term_ = change.term();
     ++leadership_;
     core_.forget();
-    checks_.emplace(needs_.state_check_interval, needs_.new_cluster_id, self_->clock().now());
+    checks_.emplace(needs_.state_check_interval, self_->clock().now());
     state_.reset();
     round_.reset();
     fail_waiting();

@@ -28,7 +28,6 @@ struct autopilot_needs {
   m::AutopilotConfiguration first;  // what the first leader writes down
   std::chrono::nanoseconds interval = std::chrono::seconds(2);
   std::chrono::nanoseconds state_check_interval{};  // 0: states are not compared
-  std::uint64_t new_cluster_id = 1;                 // random; used if the cluster has none
   metrics_registry* metrics = &process_metrics();
 };
 

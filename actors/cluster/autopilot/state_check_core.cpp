@@ -12,8 +12,6 @@ using messages::StateVerdict;
 
 namespace {
 
-// An older server stops at these commands.
-constexpr unsigned state_check_feature_level = 7;
 // So that frequent elections do not put off every check.
 constexpr std::chrono::nanoseconds first_check_delay_max = std::chrono::minutes{1};
 // The pause between checks is at least this many times the slowest hash, which bounds their cost.
@@ -21,10 +19,6 @@ constexpr int pause_per_hash_time = 100;
 // A server that restarted or installed a snapshot never reports the hash.
 constexpr std::chrono::nanoseconds report_timeout = std::chrono::seconds{10};
 constexpr int report_timeout_per_hash_time = 10;
-
-bool knows_state_checks(const server_facts& server) {
-  return server.raft && server.raft->feature_level() >= state_check_feature_level;
-}
 
 // Versions may store the same data differently.
 bool is_comparable(const server_facts& server, const messages::RaftStatus& leader) {
@@ -58,26 +52,19 @@ StateVerdict compare_hashes(const std::vector<const server_facts*>& reported,
 
 }  // namespace
 
-state_check_core::state_check_core(duration interval, std::uint64_t new_cluster_id, time_point now)
-    : interval_(interval),
-      new_cluster_id_(new_cluster_id),
-      due_(now + std::min(interval, first_check_delay_max)) {}
+state_check_core::state_check_core(duration interval, time_point now)
+    : interval_(interval), due_(now + std::min(interval, first_check_delay_max)) {}
 
 std::optional<Command> state_check_core::next(const judged_facts& facts, time_point now) {
-  Command command;
-  if (!facts.leader.cluster_id_committed()) {
-    // Every server must have said so itself: one that is down may still run the old version.
-    if (!std::ranges::all_of(facts.servers, knows_state_checks))
-      return std::nullopt;
-    const auto own = facts.leader.cluster_id();
-    command.mutable_cluster_id()->set_id(own != 0 ? own : new_cluster_id_);
-    return command;
-  }
+  // A cluster has an ID only once no server is so old that it would stop at a state check.
+  if (!facts.leader.cluster_id_committed())
+    return std::nullopt;
   if (pending_index_ != 0)
     return conclude(facts, now);
   if (interval_ <= duration::zero() || now < due_ || facts.servers.size() < 2)
     return std::nullopt;
   due_ = now + interval_;  // also if the proposal fails
+  Command command;
   command.mutable_state_check();
   return command;
 }

@@ -1,5 +1,5 @@
-// The leader's part in giving the cluster its ID and in comparing the servers' states. It is shown
-// every server's status once a round, and says what to propose. Pure.
+// The leader's part in comparing the servers' states. It is shown every server's status once a
+// round, and says what to propose. Pure.
 #pragma once
 
 #include <chrono>
@@ -17,8 +17,8 @@ class state_check_core {
   using time_point = std::chrono::steady_clock::time_point;
   using duration = std::chrono::nanoseconds;
 
-  // For one leadership. `interval` 0: states are not compared. `new_cluster_id` is not 0.
-  state_check_core(duration interval, std::uint64_t new_cluster_id, time_point now);
+  // For one leadership. `interval` 0: states are not compared.
+  state_check_core(duration interval, time_point now);
 
   std::optional<messages::Command> next(const judged_facts& facts, time_point now);
   // The check that next() asked for was committed at this index.
@@ -32,7 +32,6 @@ class state_check_core {
   std::optional<messages::Command> conclude(const judged_facts& facts, time_point now);
 
   duration interval_;
-  std::uint64_t new_cluster_id_;
   time_point due_;
   std::uint64_t pending_index_ = 0;
   time_point pending_since_;

@@ -161,7 +161,6 @@ void server_actors::start_autopilot() {
   needs.unix_now_ns = actors::unix_now_ns;
   needs.first = first_autopilot(config.autopilot);
   needs.state_check_interval = config.state_check_interval;
-  needs.new_cluster_id = actors::random_seed() | 1U;
   host.add_handler<actors::answerer::autopilot>(
       host.own(actors::autopilot::spawn_autopilot(*host.system, std::move(needs))));
 }

@@ -362,6 +362,23 @@ TEST(raft_core, writes_nothing_that_a_follower_of_an_earlier_version_passes_over
   EXPECT_EQ(one.core->common_vocabulary(), 7U) << "not finalized";
 }
 
+TEST(raft_core, every_server_must_report_a_feature_level_that_is_not_finalized) {
+  lone_leader one;
+  const auto is_supported = [&] { return one.core->all_servers_support(7, one.now); };
+  EXPECT_TRUE(is_supported());
+  ASSERT_TRUE(one.core->add_server(voter("b"), one.now));
+  one.settle();
+  EXPECT_FALSE(is_supported());
+  one.answer("b", 0, 6);
+  EXPECT_FALSE(is_supported());
+  one.answer("b", 0, 7);
+  EXPECT_TRUE(is_supported());
+  one.now += std::chrono::seconds{3};
+  EXPECT_FALSE(is_supported()) << "it may have been rolled back";
+  ASSERT_TRUE(one.core->finalize_upgrade(one.core->configuration_index()));
+  EXPECT_TRUE(is_supported());
+}
+
 TEST(raft_core, finalizes_only_the_checked_configuration_and_only_once) {
   lone_leader one;
   const auto checked = one.core->configuration_index();

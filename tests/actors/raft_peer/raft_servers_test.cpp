@@ -12,6 +12,7 @@
 #include <mutex>
 #include <optional>
 #include <random>
+#include <set>
 #include <string>
 #include <thread>
 #include <utility>
@@ -28,6 +29,7 @@
 #include "actors/rpc/writes.hpp"
 #include "actors/runtime/errors.hpp"
 #include "messages/command.pb.h"
+#include "messages/version.hpp"
 #include "storage/kv/read_kv.hpp"
 #include "tests/support/temporary_directory.hpp"
 
@@ -52,15 +54,20 @@ class memory_network {
   void send(m::RaftMessage&& message) {
     const std::lock_guard guard(mutex_);
     pieces_ += message.has_install_snapshot() ? 1 : 0;
+    if (has_old_servers_ && message.has_append_reply())
+      message.mutable_append_reply()->set_vocabulary(6);
     const auto found = peers_.find(message.to());
     if (found != peers_.end() && random_() % 20 != 0)
       caf::anon_send(found->second, std::move(message));
   }
   int pieces() const { return pieces_; }
+  // Followers then report the feature level of 0.10.0.
+  void set_has_old_servers(bool has) { has_old_servers_ = has; }
 
  private:
   std::mutex mutex_;
   std::map<std::string, raft_peer_actor> peers_;
+  std::atomic<bool> has_old_servers_ = false;
   std::mt19937_64 random_{3};
   std::atomic<int> pieces_ = 0;
 };
@@ -171,8 +178,9 @@ struct raft_servers : testing::Test {
     }));
     return *std::find_if(servers.begin(), servers.end(), [](auto& one) { return one.leads(); });
   }
-  void bootstrap() {
+  void bootstrap(unsigned feature_level = 0) {
     m::BootstrapRaft request;
+    request.mutable_configuration()->set_feature_level(feature_level);
     for (const auto& one : servers)
       request.mutable_configuration()->add_servers()->set_id(one.id());
     for (auto& one : servers)
@@ -244,6 +252,37 @@ TEST_F(raft_servers, the_leadership_is_handed_over_and_a_removed_leader_steps_do
       comes_true([&] { return leader().ask<m::RaftServersChanged>(addition).has_value(); }));
   EXPECT_EQ(leader().status().configuration().servers_size(), 3);
   EXPECT_TRUE(all_have("third", "3"));
+}
+
+TEST_F(raft_servers, the_cluster_id_is_applied_before_the_first_write_though_a_server_is_down) {
+  bootstrap(m::log_vocabulary);
+  auto& down = &leader() == servers.data() ? servers[1] : servers[0];
+  down.stop();
+  set("first", "1");
+  down.start();
+  ASSERT_TRUE(all_have("first", "1"));
+  for (auto& one : servers)
+    one.stop();
+  std::set<std::uint64_t> ids;
+  for (auto& one : servers) {
+    one.start();  // alone, so that it has only its own disk
+    ids.insert(one.status().cluster_id());
+    one.stop();
+  }
+  EXPECT_EQ(ids.size(), 1U);
+  EXPECT_FALSE(ids.contains(0));
+}
+
+TEST_F(raft_servers, an_idle_cluster_gets_its_id_once_no_server_is_too_old) {
+  network.set_has_old_servers(true);
+  bootstrap();
+  set("first", "1");
+  ASSERT_TRUE(all_have("first", "1"));
+  set("second", "2");
+  EXPECT_FALSE(leader().status().cluster_id_committed());
+  network.set_has_old_servers(false);
+  for (auto& one : servers)
+    EXPECT_TRUE(comes_true([&] { return one.status().cluster_id() != 0; }));
 }
 
 }  // namespace

@@ -62,13 +62,6 @@ void agent::cancel(std::size_t router, std::uint64_t ticket) {
   running.run();
 }
 
-void agent::commit_cluster_id() {
-  messages::Propose write;
-  write.mutable_command()->mutable_cluster_id()->set_id(leads.cluster_id());
-  caf::anon_send(raft_.peer, std::move(write));
-  running.run();
-}
-
 void agent::start_raft() {
   directory_.emplace(checked(world_, storage::data_directory::open(data_)));
   const auto opened =

@@ -40,8 +40,6 @@ class agent {
     world_.after({}, [this] { running.run(); });
   }
   void cancel(std::size_t router, std::uint64_t ticket);
-  // As autopilot does at a new leader.
-  void commit_cluster_id();
   const std::filesystem::path& data() const { return data_; }
 
   process running;

@@ -140,7 +140,6 @@ workload::workload(universe& world, cluster& agents) : world_(world), agents_(ag
 void workload::set_up() {
   while (!agents_.leader() && world_.step(30s)) {
   }
-  agents_[agents_.leader().value_or(0)].commit_cluster_id();
   m::Propose write;
   auto& policy = *write.mutable_command()->mutable_acl()->mutable_policy_set();
   policy.set_create(true);

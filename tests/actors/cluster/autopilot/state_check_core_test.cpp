@@ -15,7 +15,6 @@ using namespace std::chrono_literals;
 class state_check_test : public ::testing::Test {
  protected:
   state_check_test() {
-    facts.leader.set_feature_level(7);
     facts.leader.set_cluster_id_committed(true);
     for (const auto* id : {"s1", "s2", "s3"}) {
       auto& one = facts.servers.emplace_back();
@@ -42,20 +41,16 @@ class state_check_test : public ::testing::Test {
 
   judged_facts facts;
   state_check_core::time_point now;
-  state_check_core core{5s, 99, now};
+  state_check_core core{5s, now};
   std::uint64_t index = 10;
 };
 
-TEST_F(state_check_test, proposes_an_id_once_every_server_has_said_that_it_knows_the_command) {
+TEST_F(state_check_test, no_check_starts_before_the_cluster_has_an_id) {
   facts.leader.set_cluster_id_committed(false);
-  status(2).set_feature_level(0);
+  now += 1h;
   EXPECT_FALSE(core.next(facts, now));
-  facts.servers[2].raft.reset();
-  EXPECT_FALSE(core.next(facts, now));
-  facts.servers[2].raft = facts.leader;
-  EXPECT_EQ(next().cluster_id().id(), 99U);
-  facts.leader.set_cluster_id(5);
-  EXPECT_EQ(next().cluster_id().id(), 5U);
+  facts.leader.set_cluster_id_committed(true);
+  EXPECT_TRUE(next().has_state_check());
 }
 
 TEST_F(state_check_test, equal_hashes_need_no_verdict) {
