@@ -93,7 +93,12 @@ class wan_federator_state {
       return act();
     caf::anon_send(needs_.links, std::move(servers));
     self_->request(needs_.links, answer_timeout, m::LinkStatusQuery{})
-        .then([this](const m::LinkStatuses&) { act(); }, [this](const caf::error&) { act(); });
+        .then([this](const m::LinkStatuses&) { act(); },
+              [this](const caf::error& why) {
+                log::warn("wan: requests to a new datacenter may fail until its links exist: {}",
+                          text_of(why));
+                act();
+              });
   }
 
   void act() {
