@@ -186,6 +186,14 @@ def test_a_restart_does_not_undo_revocations_that_a_server_has_forwarded(scene, 
     assert server.get("/v1/kv/key?stale&raw").text == "2"
 
 
+def test_deleting_the_marker_lets_a_cut_off_server_serve_its_own_state(scene):
+    server, _ = revoke_at_forwarding_server(scene)
+    stop(server)
+    (server.disk / "data" / "seen-state.newer").unlink()
+    start_alone(scene, server)
+    wait_for(lambda: server.get("/v1/kv/key?stale&raw").text == "1", 30)
+
+
 def test_a_server_that_has_forwarded_revocations_can_recover_a_lost_quorum(scene):
     server, _ = revoke_at_forwarding_server(scene)
     stop(server)
