@@ -147,6 +147,8 @@ std::optional<exchange_number> gossip_pool::join(const endpoint& at, bool ignore
 void gossip_pool::tick(swim::time_point now) {
   swim_.tick(now);
   serf_.tick(now);
+  if (now >= claimant_ping_due_)
+    ping_claimant(now);
   if (now >= leave_due_) {
     leave_due_ = swim::time_point::max();
     serf_.on_swim_left(now);
@@ -154,7 +156,7 @@ void gossip_pool::tick(swim::time_point now) {
 }
 
 swim::time_point gossip_pool::next_deadline() const {
-  return std::min({swim_.next_deadline(), serf_.next_deadline(), leave_due_,
+  return std::min({swim_.next_deadline(), serf_.next_deadline(), leave_due_, claimant_ping_due_,
                    observer_ ? observer_->next_deadline() : swim::time_point::max()});
 }
 

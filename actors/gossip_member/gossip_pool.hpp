@@ -216,6 +216,8 @@ class gossip_pool {
       const std::vector<swim::remote_record>& records, bool is_joining) const;
   void note_name_holder(const std::vector<swim::remote_record>& records);
   void note_id_holder(const std::vector<swim::remote_record>& records, bool is_join);
+  std::uint32_t ping_own_name(const endpoint& at);
+  void ping_claimant(swim::time_point now);
   void note_ping(const wire::ping& message);
   bool is_elsewhere(const swim::remote_record& record) const;
   void note_name_conflict(swim::member_number about, const endpoint& claimed, swim::time_point now);
@@ -268,11 +270,16 @@ class gossip_pool {
   std::optional<std::uint32_t> holder_ping_;
   std::optional<endpoint> name_holder_;
   std::uint32_t alias_ping_ = 0;
-  struct {
+  struct name_conflict {
     endpoint claimed;
     swim::time_point first;
     swim::time_point last;
-  } name_conflict_;  // the latest one
+    bool is_newcomer = false;  // this member
+  };
+  name_conflict own_name_conflict_;
+  name_conflict other_name_conflict_;  // the latest one
+  std::optional<std::uint32_t> claimant_ping_;
+  swim::time_point claimant_ping_due_ = swim::time_point::max();
 };
 
 }  // namespace troupe::actors::gossip

@@ -9,6 +9,9 @@ namespace troupe::actors::gossip {
 
 namespace {
 
+constexpr std::chrono::seconds claimant_ping_interval{5};
+constexpr std::chrono::seconds name_conflict_lifetime{90};
+
 // Each join looks at every member, so the tags are not decoded. Empty: none.
 std::string_view node_id_in(std::string_view tags) {
   using namespace std::string_view_literals;
@@ -66,15 +69,29 @@ void gossip_pool::note_name_holder(const std::vector<swim::remote_record>& recor
   if (!is_elsewhere(holder))
     return;
   // If only the advertised address has changed, this ping comes back.
+  alias_ping_ = ping_own_name(name_holder_.emplace(directory_.where(own->identity)));
+}
+
+// Only a process with this member's name acknowledges it. Returns the sequence number.
+std::uint32_t gossip_pool::ping_own_name(const endpoint& at) {
+  const auto sequence = static_cast<std::uint32_t>(random_());
   pool_output::datagram ping;
-  ping.to = name_holder_.emplace(directory_.where(own->identity));
-  alias_ping_ = static_cast<std::uint32_t>(random_());
+  ping.to = at;
   writer_.start();
-  writer_.add(wire::ping{.sequence_number = alias_ping_,
+  writer_.add(wire::ping{.sequence_number = sequence,
                          .node = name(),
                          .source_node = name(),
                          .source = settings_.advertise});
   put(ping, false);
+  return sequence;
+}
+
+// Two pools with the same names learn no member from each other, so gossip would not meet again.
+void gossip_pool::ping_claimant(swim::time_point now) {
+  const bool has_ended = now - own_name_conflict_.last > name_conflict_lifetime;
+  claimant_ping_due_ = has_ended ? swim::time_point::max() : now + claimant_ping_interval;
+  claimant_ping_ =
+      has_ended ? std::nullopt : std::optional(ping_own_name(own_name_conflict_.claimed));
 }
 
 void gossip_pool::note_id_holder(const std::vector<swim::remote_record>& records, bool is_join) {
@@ -116,6 +133,10 @@ void gossip_pool::note_ping(const wire::ping& message) {
     identity_.alias = name_holder_->text();
     name_holder_.reset();
   }
+  if (claimant_ping_ == message.sequence_number && message.source == settings_.advertise) {
+    claimant_ping_.reset();  // that address leads to this process
+    claimant_ping_due_ = swim::time_point::max();
+  }
   if (!tracks_id_ || message.node != name())
     return;
   holder_ping_.reset();  // this may be that ping
@@ -132,19 +153,21 @@ void gossip_pool::note_ping(const wire::ping& message) {
 void gossip_pool::note_name_conflict(swim::member_number about, const endpoint& claimed,
                                      swim::time_point now) {
   constexpr std::chrono::seconds time_to_move{15};
-  constexpr std::chrono::seconds gap_max{90};
-  auto& seen = name_conflict_;
-  if (seen.claimed != claimed || now - seen.last > gap_max)
+  const bool is_own = about == self_;
+  auto& seen = is_own ? own_name_conflict_ : other_name_conflict_;
+  if (seen.claimed != claimed || now - seen.last > name_conflict_lifetime)
     seen = {claimed, now, now};
   seen.last = now;
+  seen.is_newcomer = seen.is_newcomer || (is_own && is_name_taken());
+  if (is_own)
+    claimant_ping_due_ = std::min(claimant_ping_due_, now + claimant_ping_interval);
   if (now - seen.first < time_to_move)
     return;
   swim_.for_each_member([&](swim::member_number member, const swim::member_record& known) {
     if (member != about || !known.is_alive())
       return;
     const auto held = directory_.where(known.identity());
-    const bool is_newcomer = about == self_ && is_name_taken();
-    output_.conflict = {is_newcomer ? held : claimed, is_newcomer ? claimed : held};
+    output_.conflict = {seen.is_newcomer ? held : claimed, seen.is_newcomer ? claimed : held};
   });
 }
 

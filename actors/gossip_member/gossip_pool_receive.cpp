@@ -92,6 +92,8 @@ void gossip_pool::take_indirect_ping(const wire::indirect_ping& message, const e
 void gossip_pool::take_ack(const wire::ack& message, swim::time_point now) {
   if (holder_ping_ == message.sequence_number)
     identity_.status = id_status::taken;
+  if (claimant_ping_ == message.sequence_number)
+    note_name_conflict(self_, own_name_conflict_.claimed, now);
   const auto timely = swim_.on_ack({message.sequence_number}, now);
   if (!timely)
     return;

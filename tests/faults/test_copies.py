@@ -140,6 +140,26 @@ def test_servers_that_all_moved_at_once_outlive_the_start_of_a_former_host(start
 
 
 @pytest.mark.safety
+def test_two_whole_clusters_with_the_same_nodes_report_each_other_after_one_join(start_datacenter):
+    former, moved = three_copies(start_datacenter)
+    for server in former:
+        server.kill()
+    for server in moved:
+        server.configure(retry_join=[each.address for each in moved])
+        server.start()
+    wait_for(lambda: voters_at(moved[0]) == {each.address for each in moved}, 60, what="the move")
+    with contextlib.ExitStack() as rules:
+        for server in former:
+            rules.enter_context(dropping(server, f"ip saddr {{ {', '.join(each.address for each in moved)} }}"))
+            server.start()
+        for server in former:
+            retry([server], "PUT", "/v1/kv/diverged")
+    assert former[0].put(f"/v1/agent/join/{moved[0].address}", None).status == 200
+    for server in (former[0], moved[0]):
+        assert "node name or ID" in problem(Api(server, 15), "node_conflict")["Title"]
+
+
+@pytest.mark.safety
 def test_copies_of_a_cluster_that_lost_a_server_at_its_bootstrap_keep_its_id(start_datacenter):
     datacenter = start_datacenter(clients=3, **PLAIN)
     former, moved = datacenter.nodes[:3], datacenter.nodes[3:]

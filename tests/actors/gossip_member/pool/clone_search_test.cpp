@@ -132,6 +132,30 @@ TEST(clone_search, a_server_learns_from_gossip_alone_that_its_id_is_taken) {
   }
 }
 
+// Neither pool learns a member from the other, so gossip does not bring them together again.
+TEST(clone_search, two_pools_with_the_same_names_report_a_conflict_while_both_run) {
+  for (const auto lifetime : {5s, 300s}) {
+    pool_world world(1);
+    auto& original = world.start("a");
+    auto& copy = world.start("a");
+    ASSERT_TRUE(world.join(world.start("b"), original) && world.join(world.start("b"), copy));
+    ASSERT_TRUE(world.join(copy, original));
+    world.run_for(lifetime);
+    for (const auto* each : {&original, &copy}) {
+      // One report every 5 s, after the 15 s that a move may take.
+      const auto reports = std::ssize(each->conflicts);
+      EXPECT_TRUE(lifetime == 5s ? reports == 0 : reports >= 55 && reports <= 59) << reports;
+      for (const auto& conflict : each->conflicts)
+        EXPECT_TRUE(conflict.newcomer == copy.where && conflict.holder == original.where);
+    }
+    world.kill(original);
+    world.run_for(1s);
+    copy.conflicts.clear();
+    world.run_for(300s);
+    EXPECT_TRUE(copy.conflicts.empty());
+  }
+}
+
 TEST(clone_search, a_live_node_keeps_its_name_and_id) {
   for (const auto& clone : {identity{"web", '3'}, {"web", '4'}, {"other", '3'}})
     search(clone, "");

@@ -38,6 +38,7 @@ class pool_world {
     std::vector<std::string> warnings;
     std::map<std::uint64_t, std::string> joins;  // by exchange; empty: it was taken
     bool has_left = false;
+    std::vector<gossip::pool_output::id_conflict> conflicts{};
     std::vector<std::function<void(const std::string&)>> held_replies{};
 
     gossip::wire::stream_reader reader(gossip::wire::stream_side from) const {
@@ -177,6 +178,8 @@ inline void pool_world::carry_out(node& from) {
   gossip::pool_output output;
   from.pool->take_output(output, now_);
   keep(from, output);
+  if (output.conflict)
+    from.conflicts.push_back(*output.conflict);
   for (const auto& each : output.datagrams) {
     std::string bytes(output.bytes_of(each));
     note(bytes);
