@@ -54,11 +54,26 @@ class token_watch : public std::enable_shared_from_this<token_watch> {
     router_.request(caf::actor_cast<router_actor>(&router_), caf::infinite, query_)
         .then([self = shared_from_this()](m::AclTokens& response) { self->on_response(response); },
               [self = shared_from_this()](const caf::error& why) {
-                if (from_caf(why).code == m::errc::forbidden)
+                const auto code = from_caf(why).code;
+                if (code == m::errc::forbidden)
                   self->verify_denial();
+                else if (code == m::errc::no_path)
+                  self->on_unknown_primary();
                 else
                   self->on_outage();
               });
+  }
+
+  // After a WAN join the primary may send requests before this server has learned of it.
+  void on_unknown_primary() {
+    constexpr milliseconds pause{25};
+    constexpr int retries_max = 10;
+    if (!done_ || ++retries_ > retries_max)
+      return on_outage();
+    router_.post_after(pause, [self = shared_from_this()] {
+      if (!self->router_.has_exited())
+        self->fetch(0);
+    });
   }
 
   // Whether the cluster that has responded decides about this token.
@@ -180,6 +195,7 @@ class token_watch : public std::enable_shared_from_this<token_watch> {
   token_resolution_options options_;
   m::AclTokenGet query_;
   std::function<void(bool)> done_;  // unset after the first response
+  int retries_ = 0;
   primary_tokens::lease lease_ = 0;
   time_point confirmed_{};
   std::optional<std::uint64_t> confirmed_by_;  // a cluster ID
