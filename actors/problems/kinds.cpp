@@ -194,6 +194,9 @@ constexpr std::pair<std::string_view, std::string_view> remedies[] = {
      "and UDP on the gossip port. See agent.md#join-a-cluster."},
     {"limit", "Reduce the load, or raise that limit. See reference/limits.md."},
     {"needs_servers", "Turn it off until the servers run troupe. See migration.md."},
+    {"seen_state_marker",
+     "Restore the quorum. To accept that revoked access may return, stop the server and delete "
+     "seen-state.newer in its data directory."},
     {"server_service",
      "Start that server, or register the service elsewhere. If both are gone for good, run `troupe "
      "force-leave -prune{}`."},

@@ -18,9 +18,13 @@ namespace {
 
 // These keep tokens from being resolved, so everybody gets them, without the names of nodes.
 std::optional<m::Problem> public_cause(const m::Problem& hidden) {
-  if (hidden.kind() != "cluster_refused" && hidden.kind() != "incomplete_logs")
+  const bool is_behind = hidden.kind() == "state_behind" && hidden.subject() == "restart";
+  if (hidden.kind() != "cluster_refused" && hidden.kind() != "incomplete_logs" && !is_behind)
     return std::nullopt;
-  auto shown = make_problem({hidden.kind(), critical, hidden.title()});
+  auto shown = make_problem({.kind = hidden.kind(),
+                             .severity = is_behind ? warning : critical,
+                             .title = hidden.title(),
+                             .remedy = is_behind ? "seen_state_marker" : ""});
   shown.set_since(hidden.since());
   if (hidden.kind() == "incomplete_logs")
     shown.set_next_step(

@@ -7,9 +7,12 @@ from concurrent.futures import ThreadPoolExecutor
 
 import pytest
 
+from faults.chaos.api import Api
+from faults.cluster import LOCKED
 from faults.test_access import ask
 from support.access import ROOT
 from support.agent import wait_for
+from support.problems import problem
 
 REVOKED_WITHIN_S = 5
 
@@ -171,12 +174,16 @@ def test_a_restart_does_not_undo_revocations_that_a_server_has_forwarded(scene, 
     marker = server.disk / "data" / "seen-state.newer"
     if crashes:
         wait_for(marker.exists)
+    server.configure(acl=LOCKED | {"tokens": LOCKED["tokens"] | {"agent_recovery": "recovery"}})
     for _ in range(2):  # the second run has forwarded nothing
         server.kill() if crashes else stop(server)
         start_alone(scene, server)
         assert not scene.authorized()
         assert 200 not in scene.statuses()
     assert f"stop it and delete {marker}" in server.log_text()
+    assert marker.name in problem(Api(server, 15), "state_behind")["NextStep"]
+    refusal = ask(server, "PUT", "/v1/agent/cluster/forget", "recovery")
+    assert refusal.status == 409 and "incomplete" in refusal.text
 
     block(server)
     wait_for(lambda: not marker.exists(), 30, what="the server to catch up without a read")

@@ -168,6 +168,10 @@ class cluster_monitor_state {
     if (datacenter != with_.datacenter && !seen_.cores().contains(datacenter))
       return to_caf({m::errc::bad_request,
                      "this agent has no record of that datacenter; only servers track other ones"});
+    if (is_own_cluster(datacenter) && !with_.server->is_complete())
+      return to_caf({m::errc::conflict,
+                     "this server's own state is incomplete, which this command cannot change: "
+                     "restore the quorum, or see reference/operations.md#after-a-crash"});
     seen_.forget(datacenter);
     return m::Done();
   }

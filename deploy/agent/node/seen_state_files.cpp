@@ -4,6 +4,7 @@
 #include <sstream>
 #include <utility>
 
+#include "actors/runtime/conditions.hpp"
 #include "actors/runtime/failed_sync.hpp"
 #include "actors/runtime/leadership.hpp"
 #include "actors/runtime/outside.hpp"
@@ -137,6 +138,12 @@ void seen_state_files::save_marker(const actors::leadership& server) {
     std::error_code error;
     std::filesystem::remove(file, error);
     has_marker_ = static_cast<bool>(error);
+  } else if (has_marker_ && !server.leader_known()) {
+    actors::raise_condition({.kind = "state_behind",
+                             .subject = "restart",
+                             .title = "A restarted server has seen a newer state than its own",
+                             .remedy = "seen_state_marker"},
+                            std::chrono::seconds{3});
   }
 }
 
