@@ -1,10 +1,35 @@
 #include "actors/cluster/servers/first_servers.hpp"
 
 #include <algorithm>
+#include <sstream>
+#include <tuple>
 
 #include "messages/version.hpp"
 
 namespace troupe::actors::servers {
+
+namespace {
+
+std::vector<int> version_numbers(const std::string& version) {
+  std::vector<int> numbers;
+  std::istringstream text(version);
+  for (int number = 0; text >> number; text.ignore())
+    numbers.push_back(number);
+  return numbers;
+}
+
+// Up to 0.13.0 a server initiates only if it is the first voter. So that one keeps its turn if it
+// has bootstrap_expect, and otherwise the newest version goes first.
+const server_member& initiator_among(const std::vector<server_member>& alive) {
+  const auto first = std::ranges::find(alive, false, &server_member::non_voter);
+  if (first != alive.end() && first->expect > 0)
+    return *first;
+  return *std::ranges::max_element(alive, {}, [](const server_member& one) {
+    return std::tuple(one.expect > 0, version_numbers(one.version), !one.non_voter);
+  });
+}
+
+}  // namespace
 
 first_step next_step(const server_list& known, const std::string& self) {
   const auto own = known.by_id().find(self);
@@ -39,10 +64,7 @@ first_step next_step(const server_list& known, const std::string& self) {
     voters += server.non_voter ? 0 : 1;
     alive.push_back(server);
   }
-  const auto first = std::find_if(alive.begin(), alive.end(),
-                                  [](const server_member& one) { return !one.non_voter; });
-  if (voters < expected || first == alive.end() ||
-      (importer != nullptr ? importer->id : first->id) != self)
+  if (voters < expected || (importer != nullptr ? *importer : initiator_among(alive)).id != self)
     return wait_for_others{};
   return ask_for_promises{std::move(alive)};
 }

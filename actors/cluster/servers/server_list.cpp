@@ -37,6 +37,7 @@ std::optional<server_member> read_server(const messages::Member& member,
   server.bootstrap = tag_of(member, "bootstrap") == "1";
   server.snapshot = tag_of(member, "snapshot");
   server.feature_level = number_in_tag(member, messages::feature_level_tag).value_or(0);
+  server.version = tag_of(member, messages::troupe_version_tag);
   server.non_voter = tag_of(member, "read_replica") == "1" || tag_of(member, "nonvoter") == "1";
   server.runs_consul = messages::runs_consul(member);
   return server;

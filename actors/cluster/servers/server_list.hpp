@@ -30,6 +30,7 @@ struct server_member {
   bool is_alive = false;       // else it failed, and may come back
   std::string snapshot = {};   // the digest of its -bootstrap-snapshot
   unsigned feature_level = 0;  // 0: a version before 0.12.0
+  std::string version = {};    // troupe's; empty before 0.12.0
 
   messages::RaftServer as_raft_server() const;
 };

@@ -44,6 +44,40 @@ TEST(first_servers, a_server_that_expects_nobody_never_begins) {
   EXPECT_TRUE(asked_by(list, "id-a").empty());
 }
 
+std::vector<std::string> initiators_in(const server_list& list) {
+  std::vector<std::string> found;
+  for (const auto& [id, server] : list.by_id()) {
+    if (!asked_by(list, id).empty())
+      found.push_back(server.node);
+  }
+  return found;
+}
+
+messages::Member with_tag(messages::Member server, const char* name, const char* value) {
+  (*server.mutable_tags())[name] = value;
+  return server;
+}
+
+TEST(first_servers, exactly_one_initiates_whichever_have_bootstrap_expect) {
+  constexpr int count = 5;  // the second is a read replica
+  for (unsigned having = 1; having < 1U << count; ++having) {
+    std::vector<messages::Member> members;
+    for (int i = 0; i < count; ++i)
+      members.push_back(some_server(std::to_string(i), i, (having >> i & 1U) != 0 ? 4 : 0));
+    members[1] = with_tag(members[1], "read_replica", "1");
+    EXPECT_EQ(initiators_in(list_of(members)).size(), 1u) << having;
+  }
+}
+
+TEST(first_servers, an_older_version_initiates_only_as_the_first_voter) {
+  const auto older = with_tag(some_server("b", 2), "troupe_version", "0.9.0");
+  const auto newer = with_tag(some_server("c", 3), "troupe_version", "0.14.0");
+  EXPECT_EQ(initiators_in(list_of({some_server("a", 1, 0), older, newer})),
+            std::vector<std::string>{"c"});
+  EXPECT_EQ(initiators_in(list_of({older, newer, some_server("d", 4, 0)})),
+            std::vector<std::string>{"b"});
+}
+
 TEST(first_servers, different_expectations_are_named_and_nothing_begins) {
   const auto list = list_of({some_server("a", 1), some_server("b", 2, 5), some_server("c", 3)});
   const auto step = next_step(list, "id-a");
