@@ -164,8 +164,7 @@ void take_over(apply_context& batch, Row row, const std::string& (Row::*key)() c
   if (before)
     forget<Table, ByKey>(batch, *before, ((*before).*key)(), index);
   stamp(batch, before, row);
-  txn.put<Table>(Table::key(id_of(row)), row);
-  txn.put<ByKey>(ByKey::key((row.*key)()), id_of(row));
+  store_acl_row(txn, row);
   // A policy or role that denies may arrive after a token that links to it.
   touch_acl(batch, index, !std::is_same_v<Row, AclToken>);
 }

@@ -20,6 +20,23 @@ inline void touch_acl(apply_context& batch, const std::string& index, bool may_r
   batch.touch(topics::acl);
 }
 
+// A row with its secondary key.
+inline void store_acl_row(write_transaction& txn, const messages::AclToken& row) {
+  txn.put<acl_token_table>(acl_token_table::key(row.accessor_id()), row);
+  txn.put<acl_token_by_secret_table>(acl_token_by_secret_table::key(row.secret_id()),
+                                     row.accessor_id());
+}
+
+inline void store_acl_row(write_transaction& txn, const messages::AclPolicy& row) {
+  txn.put<acl_policy_table>(acl_policy_table::key(row.id()), row);
+  txn.put<acl_policy_by_name_table>(acl_policy_by_name_table::key(row.name()), row.id());
+}
+
+inline void store_acl_row(write_transaction& txn, const messages::AclRole& row) {
+  txn.put<acl_role_table>(acl_role_table::key(row.id()), row);
+  txn.put<acl_role_by_name_table>(acl_role_by_name_table::key(row.name()), row.id());
+}
+
 // Another one whenever something of the row is another.
 template <class Row>
 std::string hash_of(Row row) {

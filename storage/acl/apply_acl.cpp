@@ -71,9 +71,7 @@ CommandResult put_token(apply_context& batch, const std::optional<AclToken>& bef
   if (auto why = resolve_roles(txn, *row.mutable_roles()); !why.empty())
     return refused(std::move(why));
   stamp(batch, before, row);
-  txn.put<acl_token_table>(acl_token_table::key(row.accessor_id()), row);
-  txn.put<acl_token_by_secret_table>(acl_token_by_secret_table::key(row.secret_id()),
-                                     row.accessor_id());
+  store_acl_row(txn, row);
   touch_acl(batch, index_names::acl_tokens, before.has_value());
   auto outcome = done();
   *outcome.mutable_acl()->mutable_token() = *find_acl_token(txn, row.accessor_id());
@@ -180,8 +178,7 @@ CommandResult put_policy(apply_context& batch, const std::optional<AclPolicy>& b
   stamp(batch, before, row);
   if (before)
     txn.erase<acl_policy_by_name_table>(acl_policy_by_name_table::key(before->name()));
-  txn.put<acl_policy_table>(acl_policy_table::key(row.id()), row);
-  txn.put<acl_policy_by_name_table>(acl_policy_by_name_table::key(row.name()), row.id());
+  store_acl_row(txn, row);
   touch_acl(batch, index_names::acl_policies, before.has_value());
   auto outcome = done();
   *outcome.mutable_acl()->mutable_policy() = std::move(row);
@@ -235,8 +232,7 @@ CommandResult set_role(apply_context& batch, messages::AclRoleSet command) {
   stamp(batch, before, row);
   if (before)
     txn.erase<acl_role_by_name_table>(acl_role_by_name_table::key(before->name()));
-  txn.put<acl_role_table>(acl_role_table::key(row.id()), row);
-  txn.put<acl_role_by_name_table>(acl_role_by_name_table::key(row.name()), row.id());
+  store_acl_row(txn, row);
   touch_acl(batch, index_names::acl_roles, before.has_value());
   auto outcome = done();
   *outcome.mutable_acl()->mutable_role() = *find_acl_role(txn, row.id());

@@ -53,6 +53,19 @@ bool is_as_expected(const Command& command, const std::optional<ConfigEntry>& be
 
 }  // namespace
 
+void put_config_entry(apply_context& batch, const ConfigEntry* before, const ConfigEntry& entry) {
+  const auto kind = config_entries::kind_of(entry);
+  const auto name = config_entries::name_of(entry);
+  batch.txn().put<config_entry_table>(config_entry_table::key(kind, name), entry);
+  if (before != nullptr)
+    erase_entry_links(batch.txn(), *before);
+  add_entry_links(batch.txn(), entry);
+  if (has_virtual_ip(entry))
+    give_virtual_address(batch, name);
+  touch_config_entries(batch, kind, name);
+  apply_gateway_entry(batch, before, &entry);
+}
+
 CommandResult apply_config_entry_set(apply_context& batch, messages::ConfigEntrySet command) {
   auto& txn = batch.txn();
   auto& entry = *command.mutable_entry();
@@ -72,16 +85,9 @@ CommandResult apply_config_entry_set(apply_context& batch, messages::ConfigEntry
   const auto now = static_cast<std::int64_t>(batch.log_index());
   const auto created = before ? config_entries::indexes_of(*before).created : now;
   config_entries::set_indexes(entry, {.created = created, .modified = now});
-  txn.put<config_entry_table>(key, entry);
-  if (before)
-    erase_entry_links(txn, *before);
-  add_entry_links(txn, entry);
-  if (has_virtual_ip(entry))
-    give_virtual_address(batch, name);
+  put_config_entry(batch, before ? &*before : nullptr, entry);
   if (may_reduce_access(before ? *before : ConfigEntry::default_instance(), entry))
     batch.may_reduce_access();
-  touch_config_entries(batch, config_entries::kind_of(entry), name);
-  apply_gateway_entry(batch, before ? &*before : nullptr, &entry);
   return done();
 }
 

@@ -12,6 +12,10 @@ namespace troupe::storage {
 // Wakes the readers of an entry.
 void touch_config_entries(apply_context& batch, std::string_view kind, std::string_view name);
 
+// Stores an entry that has its indexes, with all that derives from it. Null: it is new.
+void put_config_entry(apply_context& batch, const messages::ConfigEntry* before,
+                      const messages::ConfigEntry& entry);
+
 // With `check_chains`, both refuse a change that conflicts with other entries.
 messages::CommandResult apply_config_entry_set(apply_context& batch,
                                                messages::ConfigEntrySet command);

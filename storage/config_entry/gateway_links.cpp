@@ -179,8 +179,6 @@ selected_gateways gateways_of(const transaction& txn, const messages::ServiceSel
   found.kind = selection.by() == messages::ServiceSelection::INGRESS ? ingress_gateway_kind
                                                                      : terminating_gateway_kind;
   found.index = txn.get<index_table>(index_names::gateway_entries).value_or(0);
-  if (found.index == 0)
-    return found;
   const auto& service = selection.service();
   const auto raise_index = [&](const std::string& name) {
     found.index = std::max(found.index, txn.get<index_table>(name).value_or(0));
@@ -188,6 +186,8 @@ selected_gateways gateways_of(const transaction& txn, const messages::ServiceSel
   std::optional<bool> is_covered;
   for (auto rows = txn.scan<config_entry_table>(config_entry_table::of_kind(found.kind));
        rows.next();) {
+    // Imports up to 0.13.0 left the index unset. No query's index is below that of the import.
+    found.index = std::max<std::uint64_t>(found.index, 1);
     const auto entry = rows.value();
     const auto names = names_linked_by(entry);
     const bool has_wildcard = has_linked_name(names, wildcard_service);
@@ -236,7 +236,11 @@ std::set<std::string> configured_gateways(const read_transaction& txn) {
 }
 
 std::uint64_t gateway_links_index(const read_transaction& txn) {
-  if (!txn.contains<index_table>(index_names::gateway_entries))
+  const auto has_entries = [&](std::string_view kind) {
+    return txn.scan<config_entry_table>(config_entry_table::of_kind(kind)).next();
+  };
+  if (!txn.contains<index_table>(index_names::gateway_entries) &&
+      !has_entries(ingress_gateway_kind) && !has_entries(terminating_gateway_kind))
     return 0;
   return largest_index(txn, {index_names::config_entries, index_names::services});
 }

@@ -90,6 +90,8 @@ class conversion {
     auto done = in_transaction([this] { return prepare(); });
     while (done && records_.left() > 0)
       done = in_transaction([this] { return import_some(); });
+    if (done)
+      done = in_transaction([this] { return finish_config_entries(importer_); });
     return done ? in_transaction([this] { return finish_ca(importer_); }) : done;
   }
 

@@ -51,9 +51,7 @@ result<void> import_token(importer& to, value record) {
   drop_link_names(*row.mutable_roles());
   row.clear_expiration_ttl();
   row.set_hash(hash_of(row));
-  to.txn().put<acl_token_table>(acl_token_table::key(row.accessor_id()), row);
-  to.txn().put<acl_token_by_secret_table>(acl_token_by_secret_table::key(row.secret_id()),
-                                          row.accessor_id());
+  store_acl_row(to.txn(), row);
   to.batch->bump(index_names::acl_tokens);
   return {};
 }
@@ -75,8 +73,7 @@ result<void> import_policy(importer& to, value record) {
     to.warnings.add("ACL policy " + messages::go_quote(row.name()) + ": " + warning,
                     loss_kind::none);
   row.set_hash(hash_of(row));
-  to.txn().put<acl_policy_table>(acl_policy_table::key(row.id()), row);
-  to.txn().put<acl_policy_by_name_table>(acl_policy_by_name_table::key(row.name()), row.id());
+  store_acl_row(to.txn(), row);
   to.batch->bump(index_names::acl_policies);
   return {};
 }
@@ -90,8 +87,7 @@ result<void> import_role(importer& to, value record) {
     return missing("ID or Name");
   drop_link_names(*row.mutable_policies());
   row.set_hash(hash_of(row));
-  to.txn().put<acl_role_table>(acl_role_table::key(row.id()), row);
-  to.txn().put<acl_role_by_name_table>(acl_role_by_name_table::key(row.name()), row.id());
+  store_acl_row(to.txn(), row);
   to.batch->bump(index_names::acl_roles);
   return {};
 }

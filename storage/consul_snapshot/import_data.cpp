@@ -1,15 +1,16 @@
 // Keys, sessions, prepared queries, autopilot's configuration and config entries.
+#include <string>
 #include <utility>
+#include <vector>
 
 #include "messages/config_entry/definition.hpp"
 #include "messages/config_entry/entry_rules.hpp"
 #include "messages/go_compat/go_quote.hpp"
 #include "storage/cluster/tables.hpp"
-#include "storage/config_entry/entry_links.hpp"
+#include "storage/config_entry/commands.hpp"
 #include "storage/config_entry/tables.hpp"
 #include "storage/consul_snapshot/importer.hpp"
-#include "storage/kv/kv_folders.hpp"
-#include "storage/kv/tables.hpp"
+#include "storage/kv/kv_rows.hpp"
 #include "storage/prepared_query/query_rows.hpp"
 #include "storage/session/session_rows.hpp"
 
@@ -36,7 +37,8 @@ result<std::pair<std::string, value>> unwrap_entry(value record) {
   return std::pair(std::move(kind->bytes), *std::move(unwrapped));
 }
 
-void store_entry(importer& to, const messages::ConfigEntry& entry) {
+// finish_config_entries() adds what derives from it.
+void stage_entry(importer& to, const messages::ConfigEntry& entry) {
   const auto kind = config_entries::kind_of(entry);
   const auto name = config_entries::name_of(entry);
   if (const auto valid = config_entries::check(entry); !valid)
@@ -44,8 +46,6 @@ void store_entry(importer& to, const messages::ConfigEntry& entry) {
                         " is kept, but writing it again would fail: " + valid.error().detail,
                     loss_kind::none);
   to.txn().put<config_entry_table>(config_entry_table::key(kind, name), entry);
-  add_entry_links(to.txn(), entry);
-  to.batch->bump(index_names::config_entries);
 }
 
 }  // namespace
@@ -58,11 +58,7 @@ result<void> import_key(importer& to, value record) {
     to.warnings.add("KV entry with an empty key: left out");
     return {};
   }
-  to.txn().put<kv_table>(kv_table::key(row.key()), row);
-  note_written_key(to.txn(), row.key(), to.batch->log_index());
-  if (!row.session().empty())
-    to.txn().put<kv_by_session_table>(kv_by_session_table::key(row.session(), row.key()), {});
-  to.batch->bump(index_names::kv);
+  store_kv_row(*to.batch, std::nullopt, row);
   return {};
 }
 
@@ -120,7 +116,19 @@ result<void> import_config_entry(importer& to, value record) {
                                   [&](auto& each) { each.set_kind(std::string(kind->name)); });
   if (config_entries::name_of(entry).empty())
     return missing("Name");
-  store_entry(to, entry);
+  stage_entry(to, entry);
+  return {};
+}
+
+// Last, so that no entry takes a virtual IP that a later record assigns.
+result<void> finish_config_entries(importer& to) {
+  std::vector<std::string> keys;
+  for (auto rows = to.txn().scan<config_entry_table>(); rows.next();)
+    keys.emplace_back(rows.key());
+  for (const auto& key : keys) {
+    if (const auto entry = to.txn().get<config_entry_table>(key))
+      put_config_entry(*to.batch, nullptr, *entry);
+  }
   return {};
 }
 

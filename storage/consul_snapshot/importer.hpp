@@ -78,6 +78,7 @@ messages::result<void> import_session(importer& to, value record);
 messages::result<void> import_query(importer& to, value record);
 messages::result<void> import_autopilot(importer& to, value record);
 messages::result<void> import_config_entry(importer& to, value record);
+messages::result<void> finish_config_entries(importer& to);
 
 messages::result<void> import_token(importer& to, value record);
 messages::result<void> import_policy(importer& to, value record);

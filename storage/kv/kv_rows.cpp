@@ -33,8 +33,12 @@ void put_kv(apply_context& batch, const std::optional<KvEntry>& existing, KvEntr
   const bool is_equal = existing && same_content(*existing, wanted);
   wanted.set_create_index(existing ? existing->create_index() : batch.log_index());
   wanted.set_modify_index(is_equal ? existing->modify_index() : batch.log_index());
-  if (is_equal)
-    return;
+  if (!is_equal)
+    store_kv_row(batch, existing, wanted);
+}
+
+void store_kv_row(apply_context& batch, const std::optional<KvEntry>& existing,
+                  const KvEntry& wanted) {
   note_kv_edit(batch, wanted.key(), &wanted);
   auto& txn = batch.txn();
   auto stored = wanted.SerializeAsString();

@@ -13,6 +13,9 @@ namespace troupe::storage {
 // is.
 void put_kv(apply_context& batch, const std::optional<messages::KvEntry>& existing,
             messages::KvEntry& wanted);
+// The same for a row that has its indexes.
+void store_kv_row(apply_context& batch, const std::optional<messages::KvEntry>& existing,
+                  const messages::KvEntry& wanted);
 void erase_kv(apply_context& batch, const messages::KvEntry& existing);
 // All of a row but its tombstone, index and topic: for who removes many.
 void drop_kv_row(apply_context& batch, const messages::KvEntry& existing);
