@@ -3,6 +3,7 @@
 import concurrent.futures
 import contextlib
 import http.client
+import pathlib
 import re
 import shlex
 import subprocess
@@ -17,6 +18,7 @@ from support.ports import free_port
 from under_consul.cluster import CONSUL, TIMEOUT, eventually
 
 HOLD = {"performance": {"rpc_hold_timeout": "60s"}}
+GIVE_UP = re.search(r"`(rm raft [^`]*)`", (pathlib.Path(__file__).parents[2] / "deploy/docs/migration.md").read_text())[1]
 
 
 def guide(heading):

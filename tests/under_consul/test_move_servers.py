@@ -12,7 +12,17 @@ from faults.workload import workload
 from support.access import ROOT, ask
 from support.agent import BINARY
 from under_consul.cluster import CONSUL, TIMEOUT, eventually
-from under_consul.switch import active_root, holding_client, kill_command, repeating, resolves, switch_servers, verify_leaf, wait_for_voters
+from under_consul.switch import (
+    GIVE_UP,
+    active_root,
+    holding_client,
+    kill_command,
+    repeating,
+    resolves,
+    switch_servers,
+    verify_leaf,
+    wait_for_voters,
+)
 
 pytestmark = pytest.mark.consul
 
@@ -53,8 +63,12 @@ def test_three_round_trips_lose_no_write_lock_revocation_or_dns_query(clusters, 
     print(load.check_linearizable(tmp_path), load.count("answered"), "responses;", len(lookups), "DNS queries;", load.errors)
 
 
-def test_mistakes_during_a_switch_lose_no_write(clusters):
+@pytest.mark.parametrize("earlier_switches", [0, 2], ids=["first attempt", "second attempt"])
+def test_mistakes_during_a_switch_lose_no_write(clusters, earlier_switches):
     dc = clusters(servers=3)
+    for _ in range(earlier_switches):
+        wait_for_voters(dc)
+        switch_servers(dc).unlink()
     leader, early, final = dc.leader(), dc.folder / "early.snap", dc.folder / "final.snap"
     wait_for_voters(dc)
     dc.api("PUT", "kv/first", "1")
@@ -72,11 +86,11 @@ def test_mistakes_during_a_switch_lose_no_write(clusters):
         each.run(CONSUL, wait=False)  # as an unchanged unit would after a reboot
         assert each.process.wait(TIMEOUT) == 1 and "raft: not a directory" in each.log_text()
     for each in dc.servers[:2]:
-        subprocess.run("rm raft && mv consul-raft-1 raft", shell=True, cwd=each.data_dir, check=True)
+        subprocess.run(GIVE_UP, shell=True, cwd=each.data_dir, check=True)
     for each in dc.servers:
         each.run(CONSUL, wait=False)
     wait_for_voters(dc)
-    assert dc.api("GET", "kv/busy")
+    assert dc.api("GET", "kv/first") and dc.api("GET", "kv/busy")
 
 
 def test_a_single_server_moves_both_ways_and_passes_verify(clusters):

@@ -14,7 +14,7 @@ from process.conftest import agents  # noqa: F401
 from support.access import ROOT, ask
 from support.agent import BINARY
 from under_consul.cluster import CONSUL, TIMEOUT, eventually
-from under_consul.switch import kill_command, repeating, wait_for_voters
+from under_consul.switch import GIVE_UP, kill_command, repeating, wait_for_voters
 
 pytestmark = pytest.mark.safety
 PROGRAMS = [pytest.param(BINARY, id="troupe"), pytest.param(CONSUL, id="consul", marks=pytest.mark.consul)]
@@ -144,6 +144,21 @@ def test_a_follower_refuses_a_snapshot_that_is_older_than_its_consul_log(agents,
         assert "cannot read Consul's log" in agents(f"-bootstrap-snapshot={tmp_path}/final.snap", data_dir=raft.parent).log_text()
 
 
+@pytest.mark.parametrize("earlier", [["consul-raft-1"], ["consul-raft-1", "consul-raft-2", "outdated-consul-raft-1"]])
+def test_giving_up_a_later_attempt_restores_its_own_state(agents, tmp_path, earlier):  # noqa: F811
+    with tarfile.open(pathlib.Path(__file__).parents[1] / "data/consul/follower-1.14.11.tar.gz") as archive:
+        archive.extractall(tmp_path)
+    data = tmp_path / "data"
+    latest = (data / "raft/raft.db").read_bytes()
+    for name in earlier:
+        (data / name).mkdir()
+        (data / name / "raft.db").write_text(name)
+    agents(f"-bootstrap-snapshot={tmp_path}/final.snap", data_dir=data).kill()
+    subprocess.run(GIVE_UP, shell=True, cwd=data, check=True)
+    assert (data / "raft/raft.db").read_bytes() == latest
+    assert sorted(each.read_text() for each in data.glob("outdated-consul-raft-*/raft.db")) == earlier
+
+
 def test_an_export_into_a_directory_deletes_and_reverts_nothing(clusters, tmp_path):
     dc = clusters(binary=BINARY)
     wait_for_voters(dc)
@@ -154,6 +169,7 @@ def test_an_export_into_a_directory_deletes_and_reverts_nothing(clusters, tmp_pa
     file = stop_and_save(dc, tmp_path / "final.snap")
     other = clusters(binary=BINARY, config={"node_id": "00000000-0000-4000-8000-000000000001"})
     wait_for_voters(other)
+    (server.data_dir / "consul-raft-1").mkdir()
     before = {path.relative_to(server.data_dir) for path in server.data_dir.rglob("*")}
     for wrong, cause in ((old, "has writes up to"), (saved(other.servers[0], tmp_path / "other.snap"), "not in this server's cluster")):
         assert cause in export(server, into, wrong).stderr and not (server.data_dir / "raft/snapshots").exists()
@@ -161,6 +177,7 @@ def test_an_export_into_a_directory_deletes_and_reverts_nothing(clusters, tmp_pa
     for _ in range(2):
         assert export(server, into, file).returncode == 0
     assert all((server.data_dir / each).exists() or (server.data_dir / "before-export-1" / each).exists() for each in before)
+    assert not (server.data_dir / "consul-raft-1").exists(), "giving up a later attempt could restore it"
     (tmp_path / "damaged.snap").write_text("x")
     for snapshot, cause in ((old, "accept the loss"), (tmp_path / "damaged.snap", "damaged.snap"), ("", "only Consul can read")):
         server.run(BINARY, f"-bootstrap-snapshot={snapshot}", wait=False)

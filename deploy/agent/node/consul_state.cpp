@@ -4,6 +4,7 @@
 #include <cerrno>
 #include <charconv>
 #include <chrono>
+#include <set>
 
 #include <fcntl.h>
 #include <fmt/format.h>
@@ -84,7 +85,32 @@ std::uint64_t index_beyond(const messages::ArchiveFacts& snapshot,
 // A Consul server that starts without its log votes for any candidate, which loses writes.
 constexpr std::string_view keeps_consul_out =
     "troupe has taken over this server. This file keeps Consul from starting without its data.\n"
-    "To move back, see `troupe migrate export`. Consul's earlier state is in consul-raft-N.\n";
+    "To move back, see `troupe migrate export`. Consul's last state is in consul-raft-1.\n";
+
+// Operators give up a move by restoring this folder, so it never holds the state of an earlier one.
+constexpr const char* last_consul_state = "consul-raft-1";
+
+// Up to 0.13.0, later moves used consul-raft-2 and so on.
+messages::result<void> retire_earlier_consul_states(const std::filesystem::path& data_dir) {
+  std::set<std::filesystem::path> earlier;
+  std::error_code error;
+  for (const auto& each : std::filesystem::directory_iterator(data_dir, error)) {
+    if (each.path().filename().string().starts_with("consul-raft-"))
+      earlier.insert(each.path());
+  }
+  if (error)
+    return storage::file_failure(error.value(), "reading", data_dir);
+  for (const auto& each : earlier) {
+    std::string name;
+    for (int number = 1; name.empty() || has_entry(data_dir, name.c_str()); ++number)
+      name = fmt::format("outdated-consul-raft-{}", number);
+    if (::rename(each.c_str(), (data_dir / name).c_str()) != 0)
+      return storage::file_failure(errno, "moving", each);
+    actors::log::info("storage: moved {}, which is of an earlier migration, to {}", each.string(),
+                      name);
+  }
+  return storage::sync_directory(data_dir);
+}
 
 }  // namespace
 
@@ -128,15 +154,15 @@ messages::result<void> check_consul_state(const std::filesystem::path& data_dir,
 messages::result<void> set_consul_state_aside(const std::filesystem::path& data_dir) {
   const auto raft = data_dir / "raft";
   if (has_consul_state(raft)) {
-    std::string name;
-    for (int number = 1; name.empty() || has_entry(data_dir, name.c_str()); ++number)
-      name = fmt::format("consul-raft-{}", number);
-    if (::rename(raft.c_str(), (data_dir / name).c_str()) != 0)
+    if (auto retired = retire_earlier_consul_states(data_dir); !retired)
+      return retired;
+    const auto aside = data_dir / last_consul_state;
+    if (::rename(raft.c_str(), aside.c_str()) != 0)
       return storage::file_failure(errno, "moving", raft);
-    actors::log::info("storage: moved Consul's Raft state to {}", (data_dir / name).string());
+    actors::log::info("storage: moved Consul's Raft state to {}", aside.string());
   }
   // Also after a start that was interrupted here.
-  if (has_entry(data_dir, "raft") || !has_entry(data_dir, "consul-raft-1"))
+  if (has_entry(data_dir, "raft") || !has_entry(data_dir, last_consul_state))
     return {};
   return storage::write_durably(raft, keeps_consul_out);
 }

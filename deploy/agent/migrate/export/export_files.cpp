@@ -202,7 +202,9 @@ result<std::string> write_consul_directory(const exported_state& state, const fs
         path / "import-requested"})
     set_aside(each);
   for (std::error_code ignored; const auto& each : fs::directory_iterator(path, ignored)) {
-    if (each.path().filename().string().starts_with("seen-state"))
+    // The export supersedes Consul's state from before the move, which nobody must go back to.
+    if (const auto name = each.path().filename().string();
+        name.starts_with("seen-state") || name.starts_with("consul-raft-"))
       set_aside(each);
   }
   done = done ? storage::sync_directory(path) : done;
