@@ -359,7 +359,7 @@ def test_heartbeats_stay_out_of_the_history_of_the_whole_store(site):
     succeeds("kv rollback", f"-to={index}", "/")
     assert succeeds("kv get", "app/a") == "first\n"
     assert "Give -force" in run(site.server, "kv rollback", f"-to={index - 1}", "/").stderr
-    succeeds("kv apply", "-prune", "-prefix=/", "-", input='{"b": "1"}')
+    succeeds("kv apply", "-prune", "-force", "-prefix=/", "-", input='{"b": "1"}')
     assert site.get("kv/?keys").json() == ["b", f"troupe/sync/{NODE}/.lock"]
 
 

@@ -125,6 +125,31 @@ def test_bad_input_writes_nothing(server, tmp_path):
     assert apply_file(server, "-", "-prune", "-force", input="").returncode == 0 and not stored(server, "")
 
 
+def test_a_prune_at_the_top_level_needs_force_to_delete_a_folder(server):
+    before = {"app/a": "hunter2", "app/b": "hunter2", "billing/db/password": "hunter2", "vault/": "hunter2", "plain": "hunter2"}
+    for key, value in before.items():
+        server.put(f"/v1/kv/{key}", value)
+    text = "app: {a: 1}\nvault: 1\nbill: {a: 1}"
+    for flags in ([], ["-dry-run"], ["-format=json"]):
+        done = apply_file(server, "-", "-prune", *flags, prefix="/", input=text)
+        assert (done.returncode, done.stdout) == (1, "") and "hunter2" not in done.stderr
+        assert "has no key: billing/, vault/\nGive -force" in done.stderr
+    for prefix in ("", "//", ".", "./", "/.", "app/.."):
+        assert "-prefix" in apply_file(server, "-", "-prune", "-force", prefix=prefix, input=text).stderr
+    assert "is not tracked" in apply_file(server, "-", "-prune", "-force", "-dry-run", prefix="/", input=text).stderr
+    assert stored(server, "") == before
+
+    # The command sends the digest of the plan that it has checked, so a folder that appears meanwhile survives.
+    wanted = {"app/a": "1", "billing/a": "1", "vault/a": "1"}
+    digest = succeeded(apply(server, "", wanted, query={"dry_run": ""}, Prune=True))["Digest"]
+    server.put("/v1/kv/late/a", "1")
+    assert reason(apply(server, "", wanted, Prune=True, Digest=digest)) == "concurrent_change"
+
+    wanted["late/a"] = "1"
+    assert apply_file(server, "-", "-prune", prefix="/", input=json.dumps(wanted)).returncode == 0 and stored(server, "") == wanted
+    assert apply_file(server, "-", "-prune", "-force", prefix="/", input="a: 1").returncode == 0 and stored(server, "") == {"a": "1"}
+
+
 def test_5000_keys_are_one_change_and_equal_ones_stay_untouched(server, tmp_path):
     track(server, "app/")
     server.put("/v1/kv/apple", "beside the prefix")

@@ -2,8 +2,9 @@
 #include <algorithm>
 #include <chrono>
 #include <optional>
+#include <set>
 
-#include <fmt/core.h>
+#include <fmt/format.h>
 
 #include "gateway/cli/json_text.hpp"
 #include "gateway/cli/kv_change/diff_text.hpp"
@@ -49,6 +50,31 @@ bool is_refused_write(const messages::failure& why) {
          why.reason == error_reason::disk_full || why.reason == error_reason::overloaded;
 }
 
+// An unset variable in -prefix=$APP/ names the top level. The plan's digest makes the result hold
+// for the write. A check in the state machine would make servers of two versions diverge.
+messages::result<void> check_pruned_folders(const KvApply& change, const KvPlan& plan) {
+  if (!change.prune() || change.force() || !change.scope().name().empty())
+    return {};
+  std::set<std::string> folders;
+  const auto folder_of = [](const std::string& key) {
+    const auto slash = key.find('/');
+    return slash == std::string::npos ? std::string() : printable_key(key.substr(0, slash + 1));
+  };
+  for (const auto& each : plan.differences())
+    folders.insert(folder_of(each.key()));
+  for (const auto& each : change.entries())
+    folders.erase(folder_of(each.key()));
+  folders.erase("");
+  if (folders.empty())
+    return {};
+  return messages::failure{
+      messages::errc::conflict,
+      fmt::format("-prefix is the top level, so -prune would delete these folders, in which the "
+                  "input has no key: {}",
+                  fmt::join(folders, ", ")),
+      messages::error_reason::would_empty_prefix};
+}
+
 // The flags and steps that both commands have.
 class change_run {
  public:
@@ -70,10 +96,14 @@ class change_run {
     change.set_force(force_);
     const auto valid = messages::validate_kv_apply(change);
     auto planned = valid ? send_change(ctx_.client, change, true) : valid.error();
-    if (!planned)
-      return failed_kv_request(ctx_, "Error! Nothing was written", planned.error());
+    if (const auto safe = planned ? check_pruned_folders(change, *planned) : planned.error(); !safe)
+      return failed_kv_request(ctx_, "Error! Nothing was written", safe.error());
     plan_ = *std::move(planned);
     say(diff_text(plan_.differences(), hides_values_));
+    if (!plan_.differences().empty() && !plan_.tracked())
+      ctx_.err(fmt::format(
+          "Warning: {} is not tracked, so this change has no history. See `{} kv track`.\n",
+          scope_text(change.scope()), ctx_.program));
     if (plan_.differences().empty() || is_dry_run_)
       return report(plan_.differences().empty()
                         ? "No changes."
@@ -88,10 +118,6 @@ class change_run {
       return exit_needs_a_look;
     }
     plan_ = *std::move(written);
-    if (!plan_.tracked())
-      ctx_.err(fmt::format(
-          "Warning: {} is not tracked, so this change has no history. See `{} kv track`.\n",
-          scope_text(change.scope()), ctx_.program));
     return report(fmt::format("Success! Changed at index {}: {}", plan_.index(),
                               diff_summary(plan_.differences())));
   }
@@ -244,7 +270,9 @@ int kv_apply(command_context& ctx) {
   std::optional<std::string> exported_from;
   bool prunes = false;
   ctx.flags.add("prefix", &prefix, "Prefix of the keys, or / for the top level. Required.")
-      .add("prune", &prunes, "Delete the keys under the prefix that the input lacks.")
+      .add("prune", &prunes,
+           "Delete the keys under the prefix that the input lacks. With -prefix=/, deleting a "
+           "whole top-level prefix needs -force.")
       .add("from-prefix", &exported_from,
            "For an export of another prefix: that prefix, which -prefix replaces.");
   change_run run(ctx);
