@@ -11,6 +11,10 @@ from .sweep_report import median_ratio, worst_first
 
 WIDTH, LABELS, TOP, ROW, BAR = 860, 420, 70, 19, 12
 BETTER, WORSE, INK = "#3b7dd8", "#d9822b", "#7d8590"
+CONSUL_NOTES = (
+    "Failover mostly compares timeouts: at the same raft_multiplier, troupe's are a tenth of Consul's.",
+    "troupe's clients under Consul's servers have worse results than the published run: see bench/figures.md.",
+)
 Line = tuple[str, list[float]]  # a row with its ratio in each column, or a heading with none
 
 
@@ -19,7 +23,7 @@ def text(x: float, y: float, words: str, anchor: str = "start", weight: str = "n
 
 
 def lines_of(run: Run) -> list[Line]:
-    """The last is the worst of all results, whether or not its row is meant for the chart."""
+    """The last is the worst result of the run, whether or not its row is meant for the chart."""
     compared = [(each, ratio) for each in run.results if (ratio := each.ratio)]
     require(compared and not run.failures, "a chart needs a baseline, and a run without failures")
     lines: list[Line] = []
@@ -33,7 +37,7 @@ def lines_of(run: Run) -> list[Line]:
                 rows.setdefault(each.row, []).append(ratio)
         lines += [(heading, []), *rows.items()] if rows else []
     worst, ratio = min(compared, key=lambda pair: pair[1])
-    return [*lines, (f"Worst of all {len(compared)} {'other ' if swept else ''}results ({worst.column})", []), (worst.row, [ratio])]
+    return [*lines, (f"Worst of this run's {len(compared)} {'other ' if swept else ''}results ({worst.column})", []), (worst.row, [ratio])]
 
 
 def draw(run: Run) -> str:
@@ -66,6 +70,10 @@ def draw(run: Run) -> str:
         parts.append(f'<rect x="{left:.0f}" y="{y}" width="{right - left:.0f}" height="{BAR}" fill="{color}" opacity="0.6"/>')
         if len(each) > 1:
             parts.append(f'<path d="M{x_of(min(each)):.0f} {y + 2}v8m0 -4H{x_of(max(each)):.0f}m0 -4v8" stroke="{INK}" stroke-width="2"/>')
-    size = f'width="{WIDTH}" height="{bottom + 26}" viewBox="0 0 {WIDTH} {bottom + 26}"'
+    height = bottom + 26
+    if run.names[-1].startswith("Consul"):
+        parts += [text(8, height + ROW * place, note) for place, note in enumerate(CONSUL_NOTES, 1)]
+        height += ROW * len(CONSUL_NOTES) + 8
+    size = f'width="{WIDTH}" height="{height}" viewBox="0 0 {WIDTH} {height}"'
     head = f'<svg xmlns="http://www.w3.org/2000/svg" {size} role="img" font-family="sans-serif" font-size="13" fill="{INK}">'
     return "\n".join([head, *parts, "</svg>", ""])
