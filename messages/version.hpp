@@ -5,7 +5,7 @@
 
 namespace troupe::messages {
 
-inline constexpr std::string_view troupe_version = "0.13.0";
+inline constexpr std::string_view troupe_version = "0.14.0";
 
 // What log entries may ask of a server that an older one would pass over in silence, so that the
 // states would differ, or stop at. cluster/feature_level.hpp says when a leader accepts them.
