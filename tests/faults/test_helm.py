@@ -238,13 +238,13 @@ def test_two_copies_are_subcharts_of_one_parent(kubernetes, tmp_path):  # noqa: 
 
 
 # Helm 3 patches objects, and Helm 4 applies them in the API server.
-@pytest.mark.parametrize(("version", "server_side"), [("0.11.0", "false"), ("0.12.0", "true")])
+@pytest.mark.parametrize(("version", "server_side"), [("0.11.0", "false"), ("0.12.0", "true"), ("0.13.0", "true")])
 def test_an_old_release_upgrades_with_its_values(kubernetes, tmp_path, version, server_side):  # noqa: F811
     if subprocess.run(["git", "cat-file", "-e", old_release.RELEASES[version]], cwd=REPOSITORY, capture_output=True).returncode != 0:
         pytest.skip("the old chart needs the git history")
     old_release.extract(version, tmp_path / "old")
     release = Release(kubernetes, f"from-{version.replace('.', '-')}")
-    values = ["image.pullSecrets={a}", "server.nodeSelector.pool=infra", *(["syncCatalog.enabled=true"] if version == "0.12.0" else [])]
+    values = ["image.pullSecrets={a}", "server.nodeSelector.pool=infra", *(["syncCatalog.enabled=true"] if version != "0.11.0" else [])]
     release.apply(*values, chart=tmp_path / "old/deploy/helm/troupe", flags=[f"--server-side={server_side}"])
 
     def lasting():

@@ -18,6 +18,7 @@ from support.upgrades import (
     check_level_8_works,
     check_level_9_is_refused,
     check_level_9_works,
+    current_version,
     level_8_snapshot,
     level_9_snapshot,
     level_and_rollback,
@@ -70,7 +71,7 @@ def test_only_finalizing_changes_the_level(agents, upgraded):
         "Finalize:      ready",
         "",
         "Node  Type    Status  Version",
-        "n1    server  alive   0.13.0",
+        f"n1    server  alive   {current_version()}",
     ]
 
     for _ in range(2):
@@ -166,6 +167,11 @@ def test_clients_are_listed_with_node_read(agents):
     server = agents(config=DENY)
     client = agents("-node=c1", joining(server), server=False, config=DENY)
     wait_for(lambda: ask(server, "GET", "/v1/acl/token/self", ROOT).status == 200, what="the management token")
-    assert ask(client, "GET", STATUS, ROOT).json()["Agents"][1] == {"Node": "c1", "Type": "client", "Status": "alive", "Version": "0.13.0"}
+    assert ask(client, "GET", STATUS, ROOT).json()["Agents"][1] == {
+        "Node": "c1",
+        "Type": "client",
+        "Status": "alive",
+        "Version": current_version(),
+    }
     done = run(client, "operator upgrade status", token=token_for(server, 'operator = "read"')["SecretID"])
     assert "n1" in done.stdout and "c1" not in done.stdout and "lacks node:read" in done.stderr

@@ -5,7 +5,7 @@ import json
 import tomllib
 
 from runner.jobs import AGENT_AND_PYTHON, Pytest
-from runner.paths import BUILD, TESTS, marked_files
+from runner.paths import BUILD, TESTS
 
 TREE = BUILD / "previous"
 KNOWN_FAILURES = TESTS / "runner/previous_failures.toml"
@@ -38,11 +38,7 @@ class PreviousTests(Pytest):
 def previous_jobs(slots):
     needs = (*AGENT_AND_PYTHON, "build test_programs", "prepare seaweedfs", "prepare kubernetes", "prepare previous")
     common = {"section": "previous", "arguments": [TREE / "tests/process"], "known": known_failures(), "needs": needs, "timeout": 300}
-    # The tests of 0.12.0 lack the marker, and any crash report fails a job.
-    crashing = " or ".join(file.name for file in marked_files("crashes"))
-    others = ("-k", f"not ({crashing})")
     return [
-        PreviousTests(**common, options=(*others, "-m", "not alone"), workers=slots // 2, alone=True),
-        PreviousTests(**common, detail="alone", options=(*others, "-m", "alone"), alone=True),
-        PreviousTests(**common, detail="crashes", options=("-k", crashing), environment={"TROUPE_CRASH_DIR": ""}, alone=True),
+        PreviousTests(**common, options=("-m", "not alone"), workers=slots // 2, alone=True),
+        PreviousTests(**common, detail="alone", options=("-m", "alone"), alone=True),
     ]

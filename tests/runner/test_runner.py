@@ -16,6 +16,7 @@ from runner.prerequisites import with_prerequisites
 from runner.sanitize import SANITIZERS, SanitizedPytest
 from runner.summary import Summary
 from support.isolation import isolated
+from upgrade.old_release import RELEASES
 
 FAILS_ONCE = """
 {marker}
@@ -228,12 +229,16 @@ raise SystemExit(main.run([jobs.Job(section="a", arguments=command, live=True)],
         ("--quick", "troupe unit_tests", False),
         ("--only acl", "troupe", False),
         ("--only runner", "troupe", False),
-        ("--only upgrade --skip upgrade-0.10.0", "0.11.0 0.12.0 troupe", False),
+        ("--only upgrade --skip upgrade-0.10.0", f"{' '.join(list(RELEASES)[1:])} troupe", False),
         ("--sanitize thread", "test_programs sanitize-thread instrumented CAF", False),
         ("--ci", "troupe test_programs unit_tests sanitized_tests all", True),
         ("--ci --no-build", "", True),
         ("--release previous consul full-size", "troupe test_programs unit_tests sanitized_tests", True),
-        ("--release --skip full-size", "0.10.0 0.11.0 0.12.0 troupe test_programs sanitize-address sanitize-thread instrumented CAF", True),
+        (
+            "--release --skip full-size",
+            f"{' '.join(RELEASES)} troupe test_programs sanitize-address sanitize-thread instrumented CAF",
+            True,
+        ),
         ("--release debian13", "", True),
         ("--release arm64", "troupe", True),
     ],

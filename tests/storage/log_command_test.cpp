@@ -222,7 +222,7 @@ TEST(log_command, tables_keep_their_slots) {
 
 // A server finds out from the version which of them knows all that stands in the log.
 TEST(log_command, a_new_kind_or_verb_comes_with_a_new_version) {
-  EXPECT_EQ(m::troupe_version, "0.13.0");
+  EXPECT_EQ(m::troupe_version, "0.14.0");
   EXPECT_EQ(m::Command::descriptor()->FindOneofByName("kind")->field_count(), 38);
   EXPECT_EQ(m::AclWrite::descriptor()->FindOneofByName("kind")->field_count(), 14);
   EXPECT_EQ(m::KvWrite::Verb_descriptor()->value_count(), 7);

@@ -2,9 +2,12 @@
 
 import io
 import json
+import re
+import subprocess
 import tarfile
 
 from support.access import ROOT, ask
+from support.agent import BINARY
 
 STATUS = "/v1/operator/upgrade/status"
 FINALIZE = "/v1/operator/upgrade/finalize"
@@ -19,6 +22,10 @@ LEVEL_9_REQUESTS = {
     "/v1/kv-apply?prefix=level9/": {"Entries": [{"Key": "level9/a", "Value": "MQ=="}]},
 }
 HISTORY_TABLES = {"kv_tracked", "kv_history"}
+
+
+def current_version():
+    return re.search(r"troupe-(\d+\.\d+\.\d+)", subprocess.check_output([BINARY, "version"], text=True))[1]
 
 
 def refusal(agent, path, reason, body=None):

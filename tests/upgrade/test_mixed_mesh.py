@@ -134,7 +134,7 @@ def test_hosted_sidecars_go_forward_back_and_forward_again(agents, mesh, release
     served_by(port, back)
 
 
-@pytest.mark.parametrize("release", ["0.12.0"])
+@pytest.mark.parametrize("release", ["0.12.0", "0.13.0"])
 def test_hosted_sidecars_pass_between_releases_that_both_have_a_sidecar_host(agents, mesh, release):  # noqa: F811
     old = str(old_agent(release))
     server = wait_for_ca(agents(config=DENY, binary=old))

@@ -13,7 +13,7 @@ from upgrade.old_release import old_agent
 pytestmark = pytest.mark.safety
 
 
-@pytest.mark.parametrize("release", ["0.12.0"])
+@pytest.mark.parametrize("release", ["0.12.0", "0.13.0"])
 def test_each_version_opens_what_the_other_changed(agents, release):
     old, port = str(old_agent(release)), free_port()
     agent = agents(binary=old, config={"enable_script_checks": True})

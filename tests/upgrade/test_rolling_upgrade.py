@@ -1,6 +1,7 @@
 """A rolling upgrade from each supported release to this build, and the way back to the last one."""
 
 import contextlib
+import pathlib
 import signal
 import subprocess
 import time
@@ -22,6 +23,7 @@ from support.upgrades import (
     check_level_8_works,
     check_level_9_is_refused,
     check_level_9_works,
+    current_version,
     level_8_snapshot,
     level_9_snapshot,
     level_and_rollback,
@@ -30,7 +32,7 @@ from support.upgrades import (
 )
 from upgrade.cluster import SECONDS, Cluster, eventually, read, write
 from upgrade.load import Load
-from upgrade.old_release import BEFORE_LEVEL_8, RELEASES, old_agent
+from upgrade.old_release import AT_LATEST_LEVEL, BEFORE_LEVEL_8, BEFORE_LEVEL_9, RELEASES, old_agent
 
 pytestmark = pytest.mark.safety
 
@@ -115,7 +117,7 @@ def test_nothing_is_lost_under_load(cluster, leader):
 
 
 @pytest.mark.parametrize("how", [signal.SIGTERM, signal.SIGKILL], ids=["stopped", "killed"])
-@pytest.mark.parametrize("release", ["0.11.0", "0.12.0"])
+@pytest.mark.parametrize("release", list(RELEASES)[1:])
 def test_nothing_is_lost_forward_back_and_forward_again(agents, release, how):
     cluster = Cluster(agents, str(old_agent(release)), **FREQUENT_SNAPSHOTS)
     with under_load(cluster) as load:
@@ -125,7 +127,8 @@ def test_nothing_is_lost_forward_back_and_forward_again(agents, release, how):
                 load.wait_for_progress()
             check_state_hashes(cluster)
             assert all(any(node.data_dir.glob("snapshots/*.snapshot")) for node in cluster.servers.values())
-        assert level_and_rollback(cluster.client) == (7 if release in BEFORE_LEVEL_8 else 8, "possible")
+        before = {"0.11.0": (7, "possible"), "0.12.0": (8, "possible")}.get(release, (9, "impossible"))
+        assert level_and_rollback(cluster.client) == before
         write(cluster.client, FINALIZE)
         assert level_and_rollback(cluster.client) == (9, "impossible")
 
@@ -180,7 +183,7 @@ def check_needs_a_newer_version(server):
 
 
 @pytest.mark.parametrize("source", ["log", "snapshot"])
-@pytest.mark.parametrize("release", RELEASES)
+@pytest.mark.parametrize("release", BEFORE_LEVEL_9)
 def test_an_old_server_that_joins_a_finalized_cluster_stops_without_a_vote(agents, release, source):
     dc = site(agents, "dc1")
     server = dc.server(config=FREQUENT_SNAPSHOTS)
@@ -197,7 +200,7 @@ def test_an_old_server_that_joins_a_finalized_cluster_stops_without_a_vote(agent
 
 
 @pytest.mark.parametrize("old_id", "0f")
-@pytest.mark.parametrize("release", RELEASES)
+@pytest.mark.parametrize("release", BEFORE_LEVEL_9)
 def test_a_cluster_that_bootstraps_with_an_old_server_is_not_finalized(agents, release, old_id):
     """The server with the lower ID bootstraps."""
     dc = site(agents, "dc1")
@@ -208,6 +211,32 @@ def test_a_cluster_that_bootstraps_with_an_old_server_is_not_finalized(agents, r
     if release in BEFORE_LEVEL_8:
         refusal(server, "/v1/operator/cluster/adopt", "upgrade_not_finalized")
     refusal(server, "/v1/kv-history/tracked?prefix=app/", "upgrade_not_finalized")
+
+
+@pytest.mark.parametrize("old_id", "0f")
+@pytest.mark.parametrize("release", AT_LATEST_LEVEL)
+def test_an_old_server_of_the_same_level_bootstraps_and_joins_with_all_features(agents, release, old_id):
+    dc, binary = site(agents, "dc1"), str(old_agent(release))
+    server = dc.server(f"-node-id=8{ROOT[1:]}", expect=2, wait=False)
+    dc.server(f"-node-id={old_id}{ROOT[1:]}", expect=2, binary=binary)
+    eventually(lambda: check_level_9_works(server), "the features of the latest level")
+    late = dc.server(expect=0, binary=binary)
+    wait_for(lambda: len(voters(server)) == 3, SECONDS, what="the old server's vote")
+    assert read(late, "/v1/kv/level9/a?stale") == read(server, "/v1/kv/level9/a")
+
+
+@pytest.mark.parametrize("release", ["0.13.0"])
+def test_the_gateways_of_an_earlier_import_are_found_without_a_change_of_state(cluster):
+    write(cluster.client, "/v1/snapshot", (pathlib.Path(__file__).parents[1] / "data/consul/consul-1.14.11.snap").read_bytes())
+    gateway = {"Node": "far", "Address": "192.0.2.9", "Service": {"Service": "edge", "Kind": "ingress-gateway"}}
+    eventually(lambda: write(cluster.client, "/v1/catalog/register", gateway), "the management token")
+    for name in upgrade_order(cluster, "last"):
+        cluster.wait_until_healthy()
+        assert read(cluster.servers[name], "/v1/health/ingress/web?stale") == []
+        cluster.upgrade(name)
+        assert len(read(cluster.servers[name], "/v1/health/ingress/web?stale")) == 1
+        write(cluster.client, "/v1/catalog/register", gateway | {"NodeMeta": {"after": name}})
+    check_state_hashes(cluster)
 
 
 def check_mesh_is_refused(cluster):
@@ -251,7 +280,7 @@ def test_new_features_wait_for_finalizing_and_that_for_the_last_server(agents, c
     *early, last = upgrade_order(cluster, "last")
     cluster.upgrade(early[0])
     versions = {agent["Node"]: agent["Version"] for agent in read(cluster.nodes[early[0]], STATUS)["Agents"]}
-    assert versions == {early[0]: "0.13.0", early[1]: "0.11.0", last: "0.11.0", "c1": None}
+    assert versions == {early[0]: current_version(), early[1]: "0.11.0", last: "0.11.0", "c1": None}
     for name in ["c1", early[1]]:
         cluster.upgrade(name)
         check_level_8_is_refused(cluster.client, snapshot)
@@ -346,11 +375,11 @@ def test_0_12_0_opens_the_data_until_finalizing_and_the_snapshots_without_histor
         assert HISTORY_TABLES.isdisjoint(tables_of(snapshot))
         restored = agents(binary=old)
         assert restored.put("/v1/snapshot", snapshot).status == 200
-        assert restored.get("/v1/kv/by?raw").text == "0.13.0"
+        assert restored.get("/v1/kv/by?raw").text == "new"
 
     eventually(lambda: read(server, CA), "the management token")
     switch_to(BINARY)
-    write(server, "/v1/kv/by", "0.13.0")
+    write(server, "/v1/kv/by", "new")
     check_level_9_is_refused(server, level_9_snapshot(agents))
     check_old_restores(saved())
     switch_to(old)
@@ -435,7 +464,9 @@ def test_the_problem_list_follows_the_upgrade(cluster, release):
         cluster.upgrade(name)
     if release in BEFORE_LEVEL_8:
         problem(cluster.servers[first], "agent_version", Node="c1")
-    problem(cluster.servers[first], "upgrade", Title="The upgrade is not finalized")
+    if release in BEFORE_LEVEL_9:
+        problem(cluster.servers[first], "upgrade", Title="The upgrade is not finalized")
     cluster.upgrade("c1")
-    write(cluster.client, FINALIZE)
+    if release in BEFORE_LEVEL_9:
+        write(cluster.client, FINALIZE)
     all_clear(cluster.client)

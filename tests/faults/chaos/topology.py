@@ -16,7 +16,7 @@ from support.certificates import CA, certificate
 from support.envoy_mesh import EnvoyMesh
 from support.mesh_traffic import Mesh, caller_of
 from support.upgrades import FINALIZE
-from upgrade.old_release import RELEASES, old_agent
+from upgrade.old_release import LAST_RELEASE, old_agent
 
 DNS_PORT = 8600
 NETWORKS = {"dc1": "10.77.1", "dc2": "10.77.2"}
@@ -43,7 +43,7 @@ SERVER_SETTINGS = {
 
 
 def last_release():
-    return old_agent(list(RELEASES)[-1])
+    return old_agent(LAST_RELEASE)
 
 
 def configure(node, ca):
