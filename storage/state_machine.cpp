@@ -359,7 +359,7 @@ result<applied_batch> state_machine::apply(entry_list entries, log_index awaited
   const log_position reached{{entries.back().index()}, {entries.back().term()}};
   write_applied(*txn, reached);
   const auto cluster = cluster_id_ != 0 ? cluster_id_ : meta_number(*txn, meta_rows::cluster_id);
-  const auto facts = read_history_facts(*txn);
+  const auto facts = read_history_facts(*txn, facts_.rules);
   const auto policy_index = std::max(policy_index_, batch.access_reduced_at());
   write_policy_index(*txn, policy_index);
   if (auto marked = advance_mark(reached); !marked)

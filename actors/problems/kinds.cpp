@@ -80,8 +80,16 @@ constexpr kind kinds[] = {
      "To keep this cluster only, run `troupe operator cluster discard{}`. To keep both, see "
      "troubleshooting.md#two-clusters."},
     {"cluster_refused", agent, "Their requests fail, and they serve only what they have cached",
-     "Start the former servers. If they are gone, restore a snapshot, or run `troupe operator "
-     "cluster adopt` on a new server. See troubleshooting.md#agents-refuse-rebuilt-servers."},
+     "If the cluster that runs is the right one, check its ACLs and intentions, and run `troupe "
+     "operator cluster accept` on one of its servers. Otherwise start the former servers, or "
+     "restore a snapshot. See troubleshooting.md#agents-refuse-rebuilt-servers."},
+    {"cluster_replaced", agent, "What only the former cluster held is not served",
+     "Restore a snapshot if you need that data. `troupe operator cluster accept` in{} ends this "
+     "notice. See troubleshooting.md#agents-refuse-rebuilt-servers."},
+    {"superseded", agent, "It serves only stale reads until it has joined that cluster",
+     "Start a majority of that cluster's servers, or stop all of them to keep this one. See "
+     "troubleshooting.md#two-clusters.",
+     10s},
     {"diverged_servers", agent, "Each serves its own data at its API, and to new agents",
      "Stop the one with an old or copied disk, and empty its data directory. See "
      "troubleshooting.md#rolled-back-disks."},

@@ -105,7 +105,7 @@ void raft_core::tick(time_point now) {
     return;
   }
   // With a stalled disk it could not win, and its higher term would depose the next leader.
-  if (is_voter(options_.self.value) && !is_installing() && may_vote_or_stand() &&
+  if (is_voter(options_.self.value) && !is_installing() && may_vote_or_stand() && !abstains_ &&
       can_store_vote(now))
     ask_for_votes(!is_only_voter(), now);
   else  // a candidate whose vote was taken from it in the meantime does not stand on
@@ -218,8 +218,8 @@ void raft_core::on_request_vote(const std::string& from, const messages::Request
                                  : outpaces_leader(request.leader_stall_ms(), now);
   const bool may_vote = request.pre_vote() ? request.term() > hard_state_.term() && is_disk_ready
                                            : request.term() == hard_state_.term() && is_free;
-  const bool granted =
-      may_vote && may_vote_or_stand() && is_up_to_date(request) && may_begin_with(from, request);
+  const bool granted = may_vote && may_vote_or_stand() && (!abstains_ || is_wanted) &&
+                       is_up_to_date(request) && may_begin_with(from, request);
 
   RaftMessage message;
   auto& reply = *message.mutable_vote_reply();

@@ -106,6 +106,8 @@ class raft_core {
   void tick(time_point now);
   // What users call the time: the entries of a leader are marked with it, and nothing else follows.
   void set_wall_clock(std::int64_t unix_ms) { wall_clock_ms_ = unix_ms; }
+  // It then takes part in no election, except one that a live leader has asked for.
+  void set_abstains(bool is_so) { abstains_ = is_so; }
   // This write, and all before it, is durable.
   void on_persisted(write_number number, time_point now);
 
@@ -392,6 +394,7 @@ class raft_core {
   time_point withhold_votes_until_;  // a leader may count on an echo given before a restart
   configuration_history servers_;
   bool is_bootstrapped_ = false;  // servers_ are those that bootstrap() was given
+  bool abstains_ = false;
   bool had_other_voters_ = options_.had_other_voters;
   std::optional<reception> receiving_;
   messages::InstallSnapshot installing_request_;  // its last piece without the data: to be answered

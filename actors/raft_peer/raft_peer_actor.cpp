@@ -145,6 +145,7 @@ void raft_peer_state::on_raft_message(const m::RaftMessage& message) {
   tell_time();
   const auto at = now();
   replication_->observe(message, *core_, at);
+  core_->set_abstains(needs_->shared->abstains());
   core_->receive(message, at);
   note_sender_address(message);
   if (const auto& sent = message.append_entries();
@@ -219,6 +220,7 @@ void raft_peer_state::on_tick() {
     timer_due_ = time_point::max();
   tell_time();
   const auto role = core_->status().role;
+  core_->set_abstains(needs_->shared->abstains());
   core_->tick(at);
   measure_timeout(role);
   measure_contact(at);

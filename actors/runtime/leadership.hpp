@@ -64,7 +64,7 @@ class leadership {
   // -- written by the node ---------------------------------------------------
 
   void set_stopping() { is_stopping_.store(true); }
-  void set_disposable(bool is_so) { is_disposable_.store(is_so); }
+  void set_abstains(bool is_so) { abstains_.store(is_so); }
   void set_has_rival(bool is_so) { has_rival_.store(is_so); }
   void set_quorum_lacks_space(bool is_so) { quorum_lacks_space_.store(is_so); }
 
@@ -109,7 +109,8 @@ class leadership {
   bool never_committed(std::uint64_t log_index) const {
     return lease_is_valid() && log_index > announced_.load() && log_index > applied_.load();
   }
-  bool is_disposable() const { return is_disposable_.load(); }
+  // It neither votes nor campaigns, since a recovery may have superseded its cluster.
+  bool abstains() const { return abstains_.load(); }
   // A server of another history is in the pool.
   bool has_rival() const { return has_rival_.load(); }
   bool quorum_lacks_space() const { return quorum_lacks_space_.load(); }
@@ -140,7 +141,7 @@ class leadership {
   std::atomic<bool> is_complete_{true};
   mutable std::mutex facts_mutex_;
   messages::history_facts facts_;
-  std::atomic<bool> is_disposable_{false};
+  std::atomic<bool> abstains_{false};
   std::atomic<bool> has_rival_{false};
   std::atomic<bool> quorum_lacks_space_{false};
   std::atomic<bool> is_stopping_{false};

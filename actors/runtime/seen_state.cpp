@@ -23,11 +23,12 @@ void set_log_mark(State& out, const messages::log_mark& log) {
 }  // namespace
 
 void seen_state::reset(const std::string& datacenter, const leadership* own_server,
-                       std::chrono::milliseconds election_wait) {
+                       std::chrono::milliseconds election_wait, history::settings own) {
   const std::lock_guard lock(mutex_);
   datacenter_ = datacenter;
   cores_.clear();
   election_wait_ = election_wait;
+  settings_ = own;
   has_heard_ = false;
   unix_offset_ = std::chrono::nanoseconds(unix_now_ns()) - clock::now().time_since_epoch();
   shown_index_ = relayed_index_ = 0;
@@ -39,7 +40,7 @@ void seen_state::reset(const std::string& datacenter, const leadership* own_serv
 void seen_state::restore(const std::string& datacenter, history::memory stored) {
   const std::lock_guard lock(mutex_);
   stored.live_at = std::min(stored.live_at, instant_of(clock::now()));
-  core_of(datacenter) = history::history_core(std::move(stored), election_wait_);
+  core_of(datacenter) = make_core(datacenter, std::move(stored));
 }
 
 void seen_state::forget(const std::string& datacenter) {
@@ -50,8 +51,17 @@ void seen_state::forget(const std::string& datacenter) {
     core_of(datacenter).forget();
 }
 
+history::history_core seen_state::make_core(const std::string& datacenter,
+                                            history::memory stored) const {
+  return history::history_core(
+      std::move(stored), election_wait_,
+      datacenter == datacenter_ ? settings_ : history::settings{.uses_intentions = false});
+}
+
 history::history_core& seen_state::core_of(const std::string& datacenter) {
-  return cores_.try_emplace(datacenter, history::memory(), election_wait_).first->second;
+  if (const auto found = cores_.find(datacenter); found != cores_.end())
+    return found->second;
+  return cores_.emplace(datacenter, make_core(datacenter, {})).first->second;
 }
 
 void seen_state::note(const std::string& datacenter, const messages::ServerState& state,
@@ -155,7 +165,6 @@ leadership::leadership() : leadership(process_seen_state()) {}
 
 history::report report_of(const messages::ServerState& state) {
   using std::chrono::milliseconds;
-  const auto stake = static_cast<history::stake>(state.stake());
   std::vector<messages::history_id> beside;
   for (const auto& other : state.ran_beside())
     beside.push_back({other.cluster_id(), other.generation()});
@@ -164,7 +173,7 @@ history::report report_of(const messages::ServerState& state) {
           .claim = std::max<std::uint64_t>(state.claim(), state.adopted() ? 1 : 0),
           .claim_age = milliseconds(state.claim_age_ms()),
           .is_adopted = state.adopted(),
-          .at_stake = stake <= history::stake::disposable ? stake : history::stake::data,
+          .at_stake = history::decode_stake(state.stake()),
           .lag = milliseconds(state.lag_ms()),
           .is_complete = !state.incomplete(),
           .policy_index = state.policy_index(),
@@ -192,12 +201,10 @@ void describe_state(const leadership& server, messages::ServerState& out) {
   // First: with an index from before the restore, an agent would accept a still empty server.
   const auto facts = server.facts();
   const auto now_ms = static_cast<std::uint64_t>(unix_now_ns() / 1'000'000);
-  const auto stake = facts.has_data ? history::stake::data : history::stake::registrations;
   out.set_adopted(facts.is_adopted);
   out.set_claim(facts.claim);
   out.set_claim_age_ms(now_ms - std::min(now_ms, facts.claim));
-  out.set_stake(
-      static_cast<std::uint32_t>(server.is_disposable() ? history::stake::disposable : stake));
+  out.set_stake(history::encode_stake(history::stake_of(facts, server.seen().settings())));
   set_log_mark(out, facts.log);
   out.set_has_rival(server.has_rival());
   out.clear_ran_beside();

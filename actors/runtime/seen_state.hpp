@@ -29,7 +29,10 @@ class seen_state {
 
   // Forgets everything. `own_server` is null on a client agent, and lives until the next reset.
   void reset(const std::string& datacenter, const leadership* own_server,
-             std::chrono::milliseconds election_wait = history::default_election_wait);
+             std::chrono::milliseconds election_wait = history::default_election_wait,
+             history::settings own = {});
+  // Changes only with a reset.
+  const history::settings& settings() const { return settings_; }
   // From the last run.
   void restore(const std::string& datacenter, history::memory stored);
   // `next_within`: the link's ping interval.
@@ -67,12 +70,14 @@ class seen_state {
   std::uint64_t current_index() const;
 
  private:
+  history::history_core make_core(const std::string& datacenter, history::memory stored) const;
   history::history_core& core_of(const std::string& datacenter);
 
   mutable std::mutex mutex_;
   std::string datacenter_;
   std::map<std::string, history::history_core> cores_;
   std::chrono::milliseconds election_wait_ = history::default_election_wait;
+  history::settings settings_;
   std::string relay_;
   clock::time_point relay_until_;
   bool has_heard_ = false;

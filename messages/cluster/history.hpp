@@ -47,6 +47,14 @@ struct log_mark {
   auto operator<=>(const log_mark&) const = default;
 };
 
+// The access rules in a server's state.
+struct access_rule_facts {
+  std::uint64_t index = 0;    // of the last write that may have changed them
+  bool has_policies = false;  // beyond the built-in ones
+  bool has_intentions = false;
+  bool has_denials = false;  // an intention that does more than allow
+};
+
 // What a server's state says about its history.
 struct history_facts {
   // The time of the last bootstrap, recovery, restore or adoption, in Unix milliseconds. It only
@@ -54,6 +62,7 @@ struct history_facts {
   std::uint64_t claim = 1;
   bool is_adopted = false;  // an operator has restored or adopted it
   bool has_data = true;     // which agents cannot register again
+  access_rule_facts rules;
   log_mark log;
 };
 

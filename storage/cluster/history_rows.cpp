@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <string_view>
 
+#include "messages/acl/built_in.hpp"
 #include "storage/acl/tables.hpp"
 #include "storage/apply.hpp"
 #include "storage/config_entry/tables.hpp"
@@ -45,6 +46,33 @@ bool has_any_row(const transaction& txn) {
   return (txn.has_rows(Tables::slot) || ...);
 }
 
+bool restricts_callers(const messages::ServiceIntentions& entry) {
+  return entry.has_jwt() || std::ranges::any_of(entry.sources(), [](const auto& source) {
+           return source.action() != "allow";
+         });
+}
+
+messages::access_rule_facts read_rule_facts(const transaction& txn,
+                                            const messages::access_rule_facts& known) {
+  messages::access_rule_facts rules;
+  for (const auto* name :
+       {&index_names::restored, &index_names::acl_policies, &index_names::config_entries})
+    rules.index = std::max(rules.index, txn.get<index_table>(*name).value_or(0));
+  if (rules.index == known.index)
+    return known;
+  for (auto rows = txn.scan<acl_policy_table>(); !rules.has_policies && rows.next();)
+    rules.has_policies = !messages::acl::is_built_in_policy(rows.key());
+  // Bounds the cost of a write. What is not read counts as a denial.
+  constexpr int entries_max = 64;
+  int count = 0;
+  for (auto rows = txn.scan<config_entry_table>(config_entry_table::of_kind("service-intentions"));
+       !rules.has_denials && rows.next();)
+    rules.has_denials =
+        ++count > entries_max || restricts_callers(rows.value().service_intentions());
+  rules.has_intentions = count > 0;
+  return rules;
+}
+
 }  // namespace
 
 void record_claim(apply_context& batch) {
@@ -67,12 +95,14 @@ void record_entry(apply_context& batch, const messages::LogEntry& entry, bool be
     date_claim(txn, entry.written_at_ms());
 }
 
-messages::history_facts read_history_facts(const transaction& txn) {
+messages::history_facts read_history_facts(const transaction& txn,
+                                           const messages::access_rule_facts& known) {
   messages::history_facts facts;
   facts.claim = std::max(facts.claim, meta_number(txn, history_rows::claim));
   facts.is_adopted = txn.contains<index_table>(index_names::restored);
   facts.has_data =
       has_any_row<acl_token_table, config_entry_table, prepared_query_table, kv_table>(txn);
+  facts.rules = read_rule_facts(txn, known);
   const auto applied = applied_position(txn);
   facts.log.index = applied.index.value;
   if (meta_number(txn, history_rows::term) == applied.term.value) {

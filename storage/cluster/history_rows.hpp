@@ -17,7 +17,9 @@ class apply_context;
 void record_claim(apply_context& batch);
 // After each entry. `begins_term`: the entry before it had another term.
 void record_entry(apply_context& batch, const messages::LogEntry& entry, bool begins_term);
-messages::history_facts read_history_facts(const transaction& txn);
+// `known` is from an earlier transaction of the same state, and saves reading the rules again.
+messages::history_facts read_history_facts(const transaction& txn,
+                                           const messages::access_rule_facts& known = {});
 
 // The shown index of the last write that may have reduced access; 0: there was none.
 std::uint64_t read_policy_index(const transaction& txn);

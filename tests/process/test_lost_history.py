@@ -3,6 +3,7 @@
 import shutil
 import signal
 import time
+import uuid
 from concurrent.futures import ThreadPoolExecutor
 
 import pytest
@@ -12,9 +13,10 @@ from support.access import DENY, ROOT, ask, run, token_for
 from support.agent import wait_for
 from support.datacenter import datacenter
 from support.problems import all_clear, list_when, problem
-from support.recovery import three_servers, wait_for_keys, wait_for_seen, write_keys
+from support.recovery import KEEP_DATA, cluster_id, read_keys, three_servers, wait_for_keys, wait_for_seen, write_keys
 from support.replication import METRICS, gauge, rebuild
-from support.sites import site
+from support.sealed import logs
+from support.sites import site, wan_address
 
 pytestmark = pytest.mark.safety
 
@@ -115,16 +117,79 @@ def test_a_start_from_a_snapshot_reuses_no_index_of_the_lost_writes(agents, tmp_
     assert int(server.get(f"/v1/kv/data/49?index={lost}").headers["x-consul-index"]) > lost
 
 
-@pytest.mark.parametrize("kind", ["no data", "disposable", "dev"])
-def test_discovery_returns_by_itself_if_nothing_else_is_lost(agents, kind):
-    server = agents("-dev", server=False) if kind == "dev" else agents(config={"disposable_data": kind == "disposable"})
+@pytest.mark.parametrize("kind", ["keys", "no data", "disposable", "dev"])
+def test_discovery_returns_by_itself_unless_access_or_kept_data_is_lost(agents, kind):
+    config = {} if kind == "keys" else {"disposable_data": kind == "disposable"}
+    server = agents("-dev", server=False) if kind == "dev" else agents(config=config)
     client = agents("-node=client", joining(server), server=False)
     write_keys(client, [] if kind == "no data" else ["a"])
+    if kind != "no data":
+        assert client.request("POST", "/v1/query", {"Name": "q", "Service": {"Service": "web"}}).status == 200
+        assert client.put(INTENTION, {"Action": "allow" if kind == "keys" else "deny"}).status == 200
     assert client.put("/v1/agent/service/register", {"Name": "web"}).status == 200
     wait_for(lambda: instances(server, "web") == 1, what="the service")
     rebuild(server)
     wait_for(lambda: instances(server, "web") == 1 and client.get("/v1/kv/data/a").status == 404, 30, what="discovery")
+    if kind in ("keys", "no data"):
+        assert cluster_id(server) in problem(server, "cluster_replaced", Severity="warning")["Detail"]
+        assert run(client, "operator cluster adopt").returncode == 0
     all_clear(client)
+
+
+def test_a_client_can_keep_data_by_its_own_setting(agents):
+    dc1 = site(agents, "dc1")
+    server, client = dc1.server(), dc1.client(config=SHORT_HOLD | KEEP_DATA)
+    write_keys(client, ["a"])
+    rebuild(server)
+    problem(client, "cluster_refused")
+    assert client.get("/v1/kv/data/a").status == 500
+
+
+@pytest.mark.parametrize("successor", ["deny", "allow", "off"])
+def test_a_client_follows_rebuilt_servers_only_if_their_acls_still_deny(agents, successor):
+    dc1 = site(agents, "dc1")
+    server, client = dc1.server(config=DENY), dc1.client(config=DENY | SHORT_HOLD)
+    wait_for(lambda: ask(client, "PUT", "/v1/kv/a", ROOT).status == 200, what="a write")
+    server.kill()
+    acl = {} if successor == "off" else DENY["acl"] | {"default_policy": successor}
+    agents("-node=new", joining(client), config={"acl": acl})
+    if successor == "deny":
+        wait_for(lambda: ask(client, "GET", "/v1/kv/a", ROOT).status == 404, 30, what="the new cluster")
+    else:
+        logs(client, "Agents refuse cluster")
+        assert ask(client, "GET", "/v1/kv/a", ROOT).status == 500
+    assert client.put("/v1/kv/anonymous", "1").status == (403 if successor == "deny" else 500)
+
+
+def test_a_primary_follows_a_rebuilt_secondary(agents):
+    primary = site(agents, "dc1").server()
+    secondary = site(agents, "dc2").server(f"-retry-join-wan={wan_address(primary)}")
+    assert secondary.put(INTENTION, {"Action": "deny"}).status == 200
+    wait_for(lambda: primary.put("/v1/kv/a?dc=dc2", "1").status == 200, 30, what="a write")
+    rebuild(secondary)
+    wait_for(lambda: primary.get("/v1/kv/a?dc=dc2").status == 404, 30, what="the new secondary")
+    problem(primary, "cluster_replaced", Subject="dc2")
+
+
+@pytest.mark.parametrize("new_id", ["generated", "written", "configured"])
+def test_a_new_node_id_ends_the_memory(agents, new_id):
+    staging, production = agents("-node=staging", config=KEEP_DATA), agents("-node=production")
+    image = agents("-node=image", joining(staging), server=False)
+    write_keys(image, ["staging"])
+    image.stop()
+    staging.kill()
+    shutil.rmtree(image.data_dir / "serf")
+    if new_id == "generated":
+        (image.data_dir / "node-id").unlink()
+    elif new_id == "written":
+        (image.data_dir / "node-id").write_text(str(uuid.uuid4()))
+    else:
+        image.command.append(f"-node-id={uuid.uuid4()}")
+    keys = write_keys(production, ["production"])
+    image.command[image.command.index(joining(staging))] = joining(production)
+    image.start()
+    assert read_keys(image) == keys
+    all_clear(production)
 
 
 @pytest.mark.parametrize("command", ["adopt", "forget"])
@@ -136,7 +201,7 @@ def test_a_deny_survives_a_restart_beside_an_empty_cluster_and_the_status_names_
     rebuild(server)
     client.start(wait=False)
     for agent in (client, server):
-        assert "operator cluster adopt" in problem(agent, "cluster_refused", Severity="critical")["NextStep"]
+        assert "operator cluster accept" in problem(agent, "cluster_refused", Severity="critical")["NextStep"]
     assert not authorized(client) and client.get("/v1/kv/a").status == 500
     assert run(client, f"operator cluster {command}").returncode == 0
     wait_for(lambda: authorized(client), 20, what="the new cluster's decision")
@@ -173,7 +238,7 @@ def test_the_status_names_the_way_out_of_a_file_backup_of_running_servers(agents
     later = keys | write_keys(three.client, ["b"])
     for server in three.servers.values():
         wait_for_keys(server, later)
-    wait_for_seen(three.client, "stake 0")
+    wait_for_seen(three.client, "stake 4")
     for server in three.servers.values():
         server.kill()
     for file, content in segments.items():
@@ -190,10 +255,10 @@ def test_the_status_names_the_way_out_of_a_file_backup_of_running_servers(agents
 
 def test_the_status_names_a_refusal_to_a_token_that_it_keeps_from_being_resolved(agents):
     dc1 = site(agents, "dc1")
-    server, client = dc1.server(config=DENY), dc1.client(config=DENY | SHORT_HOLD)
+    server, client = dc1.server(config=DENY | KEEP_DATA), dc1.client(config=DENY | SHORT_HOLD)
     wait_for(lambda: ask(client, "PUT", "/v1/kv/a", ROOT).status == 200, what="a write")
     client.stop()
     rebuild(server)
     client.start(wait=False)
-    found = list_when(client, lambda listed: "operator cluster adopt" in str(listed), token=None)
+    found = list_when(client, lambda listed: "operator cluster accept" in str(listed), token=None)
     assert "dc1-c1" not in str(found)

@@ -9,6 +9,7 @@ from support.access import DENY, ROOT, ask, made, run, token_for
 from support.agent import wait_for
 from support.certificates import authority
 from support.config_entries import call, read, write_entry
+from support.recovery import KEEP_DATA
 from support.replication import rebuild, replicators, wait_for_state
 from support.sealed import logs
 from support.sites import site, wan_address
@@ -44,12 +45,12 @@ def reading(server, token):
 
 def test_a_client_accepts_an_empty_cluster_once_it_is_adopted(agents):
     dc1 = site(agents, "dc1")
-    server = dc1.server("-node-id=00000000-0000-0000-0000-000000000001")
+    server = dc1.server("-node-id=00000000-0000-0000-0000-000000000001", config=KEEP_DATA)
     client = dc1.client(config={"performance": {"rpc_hold_timeout": "200ms"}})
     wait_for(lambda: client.put("/v1/kv/old", "1").status == 200, what="a write")
     rebuild(server, f"-retry-join=127.0.0.1:{client.ports['serf_lan']}")
     assert server.put("/v1/kv/new", "1").text == "true"
-    logs(client, "operator cluster adopt")
+    logs(client, "operator cluster accept")
     logs(client, "Agents refuse cluster")  # it has found its own cluster lost, and forwards operator requests
     assert client.get("/v1/kv/old").status == 500
     for _ in range(2):

@@ -2,13 +2,14 @@
 
 from support.agent import wait_for
 from support.datacenter import FAST_GOSSIP
+from support.recovery import KEEP_DATA
 
 CONFIG = {"gossip_lan": FAST_GOSSIP, "gossip_wan": FAST_GOSSIP, "performance": {"rpc_hold_timeout": "200ms"}}
 
 
 def test_a_client_and_another_datacenter_find_a_server_that_was_replaced_at_another_address(agents, tmp_path):
     def start_server():
-        server = agents(config=CONFIG)
+        server = agents(config=CONFIG | KEEP_DATA)
         for pool in ("lan", "wan"):
             (tmp_path / "next").write_text(f"127.0.0.1:{server.ports['serf_' + pool]}")
             (tmp_path / "next").rename(tmp_path / pool)

@@ -8,6 +8,7 @@ from support.agent import wait_for
 from support.command import looked_up
 from support.events import events
 from support.ports import ports_of_its_own
+from support.recovery import KEEP_DATA
 from support.replication import METRICS, gauge, rebuild
 from support.sites import site
 
@@ -21,7 +22,7 @@ def register(server, address):
 @pytest.mark.parametrize("restored", [False, True])
 def test_a_client_follows_the_new_cluster_once_it_is_restored_or_adopted(agents, restored):
     datacenter = site(agents, "dc1")
-    server = datacenter.server(config={**METRICS, "ports": ports_of_its_own()})
+    server = datacenter.server(config={**METRICS, **KEEP_DATA, "ports": ports_of_its_own()})
     client = datacenter.client(
         config={"ports": ports_of_its_own(), "dns_config": {"use_cache": True}, "performance": {"rpc_hold_timeout": "4s"}}
     )
@@ -52,7 +53,7 @@ def test_a_client_follows_the_new_cluster_once_it_is_restored_or_adopted(agents,
         assert server.put(f"/v1/agent/join/127.0.0.1:{client.ports['serf_lan']}").status == 200
         wait_for(lambda: "form a new cluster" in client.log_text(), seconds=30, what="the warning")
         for refused in [pool.submit(client.get, "/v1/kv/app/address?stale"), pool.submit(client.put, "/v1/kv/lost", "1")]:
-            assert refused.result().status == 500 and "operator cluster adopt" in refused.result().text
+            assert refused.result().status == 500 and "operator cluster accept" in refused.result().text
         assert all_caches_show("10.0.0.1") and not blocked.done()
         if restored:
             assert server.put("/v1/snapshot", snapshot).status == 200

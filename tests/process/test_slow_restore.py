@@ -10,6 +10,7 @@ from support.access import DENY, ROOT, ask, token_for
 from support.agent import wait_for
 from support.faulty_calls import FaultyCalls
 from support.ports import ports_of_its_own
+from support.recovery import KEEP_DATA
 from support.replication import METRICS, gauge, rebuild
 from support.sites import site, wan_address
 
@@ -36,7 +37,7 @@ def create_session(server):
 @pytest.mark.parametrize("is_remote", [False, True], ids=["client", "other_datacenter"])
 def test_a_new_cluster_counts_as_an_outage_until_its_restore_is_visible(agents, tmp_path, is_remote):
     faults, dc1 = FaultyCalls(tmp_path), site(agents, "dc1")
-    server = dc1.server("-node-id=00000000-0000-0000-0000-000000000001", environment=faults.environment)
+    server = dc1.server("-node-id=00000000-0000-0000-0000-000000000001", config=KEEP_DATA, environment=faults.environment)
     config = {"ports": ports_of_its_own(), "performance": {"rpc_hold_timeout": "200ms"}}
     if is_remote:
         reader = site(agents, "dc2").server(f"-retry-join-wan={wan_address(server)}", config=config)

@@ -2,6 +2,7 @@
 
 import json
 import shutil
+import signal
 import subprocess
 import uuid
 
@@ -139,22 +140,59 @@ def test_a_copy_from_before_a_real_recovery_takes_no_data(agents, tmp_path):
         wait_for_rejection(server)
 
 
-@pytest.mark.parametrize("kept", ["majority", "recovered"])
-def test_the_operator_chooses_between_a_recovered_server_and_a_returning_majority(agents, tmp_path, kept):
+def recover_survivor(agents, tmp_path):
+    """The majority has a write that the survivor lacks. Returns the servers, and the keys after the recovery."""
     three = three_servers(agents)
-    recovered, *majority = three.servers.values()
-    common = write_keys(three.client, ["common"])
-    wait_for_keys(recovered, common)
-    recovered.kill()
-    keys = {"majority": common | write_keys(three.client, ["majority"])}
+    survivor, *majority = three.servers.values()
+    keys = write_keys(three.client, ["common"])
+    wait_for_keys(survivor, keys)
+    survivor.kill()
+    write_keys(three.client, ["majority"])
     for server in majority:
         server.kill()
-    follow("recovery.md", "Recover one server", recovered, tmp_path)
-    recovered.start()
-    keys["recovered"] = common | write_keys(three.client, ["recovered"])
+    follow("recovery.md", "Recover one server", survivor, tmp_path)
+    survivor.start()
+    return three, survivor, majority, keys | write_keys(three.client, ["recovered"])
 
+
+def test_a_returning_majority_yields_to_the_recovery(agents, tmp_path):
+    three, survivor, majority, keys = recover_survivor(agents, tmp_path)
     for server in majority:
         server.start(wait=False)
+    for server in majority:
+        wait_for(lambda server=server: (server.data_dir / "damaged").exists(), 30, what="its data to be set aside")
+    wait_until_healthy(survivor)
+    for server in majority:
+        wait_for_keys(server, keys)
+    assert read_keys(three.client) == keys
+
+
+def test_a_returning_majority_waits_for_a_recovered_cluster_that_has_no_leader(agents, tmp_path):
+    three, survivor, majority, keys = recover_survivor(agents, tmp_path)
+    added = three.add(5, "s4", "-server")
+    wait_until_healthy(survivor, 2)
+    added.kill()
+    for server in majority:
+        server.start(wait=False)
+    assert "no leader" in problem(majority[0], "superseded")["Detail"]
+    assert not any(server.get("/v1/status/leader").json() or (server.data_dir / "damaged").exists() for server in majority)
+    added.start(wait=False)
+    for server in majority:
+        wait_for_keys(server, keys)
+
+
+@pytest.mark.parametrize("kept", ["majority", "recovered"])
+def test_the_operator_chooses_between_a_recovered_server_and_a_returning_majority(agents, tmp_path, kept):
+    three, recovered, majority, recovered_keys = recover_survivor(agents, tmp_path)
+    keys = {"recovered": recovered_keys, "majority": {f"data/{name}": f"<value of {name}>" for name in ("common", "majority")}}
+
+    recovered.pause()  # or the majority would yield
+    three.client.pause()
+    for server in majority:
+        server.start(wait=False)
+    keys["majority"] |= write_keys(majority[0], ["after-its-return"])
+    for agent in (recovered, three.client):
+        agent.process.send_signal(signal.SIGCONT)
     for server in three.servers.values():
         wait_for_rejection(server)
         wait_for_keys(server, keys["recovered" if server is recovered else "majority"])
@@ -207,7 +245,7 @@ def test_a_wrong_join_never_moves_a_client_to_a_restored_cluster(agents, has_key
     client.kill()
     client.start(wait=False)
     problem(client, "cluster_refused")
-    assert "operator cluster adopt" in client.get("/v1/kv/data/staging?stale").text
+    assert "operator cluster accept" in client.get("/v1/kv/data/staging?stale").text
     assert staging.get("/v1/catalog/service/web").json() == []
     production.start()
     wait_for(lambda: read_keys(client) == keys, 30, what="its own cluster")

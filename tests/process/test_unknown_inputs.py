@@ -182,7 +182,7 @@ def test_a_route_moves_only_once_its_new_instances_are_known(agents, envoys, end
 @pytest.mark.parametrize("acl", [{}, DENY], ids=["open", "acl"])
 def test_an_empty_new_cluster_is_an_outage_until_its_restore(agents, envoys, ends, tmp_path, acl):  # noqa: F811
     dc = site(agents, "dc1")
-    server = wait_for_ca(dc.server(config={**QUICK, **acl}))
+    server = wait_for_ca(dc.server(config={**QUICK, **acl, "disposable_data": False}))
     agent = dc.client(config={**QUICK, **acl, "ports": grpc_ports()})
     token = api(server, "PUT", "acl/token", {"Policies": [{"Name": "global-management"}]})["SecretID"] if acl else ""
     if acl:

@@ -7,6 +7,9 @@ from support.agent import wait_for
 from support.command import command
 from support.datacenter import datacenter
 
+# Agents then follow no rebuilt cluster without an operator.
+KEEP_DATA = {"disposable_data": False}
+
 
 def three_servers(agents, **settings):
     """With a cluster ID on all of them. Dead servers stay voters."""

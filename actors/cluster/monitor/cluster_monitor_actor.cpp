@@ -39,7 +39,9 @@ constexpr auto quiet_survey_interval = 1900ms;
 constexpr auto survey_timeout = 3s;
 constexpr auto finding_lifetime = 8s;  // covers a survey that waits for a silent server
 constexpr auto discard_delay = 200ms;
-constexpr auto rollback_notice = 1h;
+constexpr auto notice_lifetime = 1h;
+constexpr auto recovery_search_min =
+    400ms;  // for gossip to find servers; ends before the next tick
 constexpr auto bootstrap_probation = 60s;
 
 class cluster_monitor_state {
@@ -52,8 +54,10 @@ class cluster_monitor_state {
   cluster_monitor_actor::behavior_type start(dependencies given) {
     with_ = std::move(given);
     started_ = now();
-    if (with_.server != nullptr)
+    if (with_.server != nullptr) {
+      is_searching_ = with_.server->abstains();
       self_->send(with_.pool, m::SubscribeToMembers{});
+    }
     on_tick();
     return {
         [this](const m::MemberEvent& event) { on_members(event); },
@@ -84,7 +88,8 @@ class cluster_monitor_state {
     self_->delayed_send(self_, monitor_tick, m::ClusterMonitorTick{});
     if (with_.server != nullptr) {
       survey_peers();
-      probe_outsiders();
+      probe_servers();
+      update_abstention();
       if (with_.server->leader_known())
         clear_condition("state_behind", {});
     }
@@ -145,17 +150,24 @@ class cluster_monitor_state {
           {"cluster_refused", datacenter,
            fmt::format("Agents refuse cluster {} of {}", m::history_text(*other), datacenter),
            fmt::format("Its servers {}, which replaces {} only after a restore or "
-                       "`troupe operator cluster adopt`",
+                       "`troupe operator cluster accept`",
                        *other == core.known().followed ? "have an older log" : "form a new cluster",
                        followed),
            true},
           3 * monitor_tick);
-    if (now() - core.rolled_back_at() < rollback_notice)
+    if (now() - core.rolled_back_at() < notice_lifetime)
       raise_condition(
           {"rollback", datacenter,
            fmt::format("The servers of {} have gone back to an earlier state", datacenter),
            "Agents have refetched their data and registered again", false},
           3 * monitor_tick);
+    if (const auto& replaced = core.replaced(); replaced && now() - replaced->at < notice_lifetime)
+      raise_condition({"cluster_replaced", datacenter,
+                       fmt::format("Agents follow a new cluster in {}", datacenter),
+                       fmt::format("{} replaces {}, which is down", followed,
+                                   m::history_text(replaced->former)),
+                       false},
+                      3 * monitor_tick);
   }
 
   caf::result<m::Done> on_forget(const m::ForgetCluster& request) {
@@ -209,25 +221,51 @@ class cluster_monitor_state {
   }
 
   // A survey may wait for a silent server, while a node that is cut off from its own cluster needs
-  // to hear from this one that it is live.
-  void probe_outsiders() {
+  // to hear from this one that it is live, and a server without a leader must find a recovery
+  // before the next election.
+  void probe_servers() {
     m::ServerState state;
     describe_state(*with_.server, state);
     if (next_.own.history() == with_.server->history())
       decide([&](history_core& core) { return core.observe(report_of(state), now()); });
     for (const auto all = with_.servers->all(); const auto& [id, link] : *all) {
       const auto& server = link.server;
-      if (server.datacenter() != with_.datacenter || next_.is_configured(server.id()) ||
+      if (server.datacenter() != with_.datacenter ||
+          (next_.is_configured(server.id()) && with_.server->leader_known()) ||
           !probed_.insert(server.id()).second)
         continue;
       self_->request(link.raft_peer, survey_timeout, as_this_node<m::RaftStatusQuery>())
           .then(
               [this, server](m::RaftStatus& status) {
                 probed_.erase(server.id());
+                if (is_searching_ && !next_.own.is_new())
+                  responded_.insert(server.id());
                 observe({server.id(), server.node(), std::move(status)});
+                update_abstention();
               },
               [this, server](const caf::error&) { probed_.erase(server.id()); });
     }
+  }
+
+  // A server that starts looks for a later recovery before it votes: a quorum of such servers would
+  // revive the abandoned cluster.
+  void update_abstention() {
+    const auto has_responded = [this](const m::RaftServer& one) {
+      return one.id() == with_.id || responded_.contains(one.id());
+    };
+    if (with_.server->leader_known() || now() >= started_ + survey_timeout ||
+        (now() >= started_ + recovery_search_min && probed_.empty() && !next_.own.is_new() &&
+         std::ranges::all_of(next_.own.status.configuration().servers(), has_responded)))
+      is_searching_ = false;
+    const auto recovery = seen_.with_core(
+        with_.datacenter, [&](const history_core& core) { return core.superseded_by(now()); });
+    with_.server->set_abstains(is_searching_ || recovery);
+    if (recovery)
+      raise_condition({"superseded", m::history_text(*recovery), "Server {node} does not vote",
+                       fmt::format("Cluster {} is a later recovery of its own, but has no leader",
+                                   m::history_text(*recovery)),
+                       true},
+                      3 * monitor_tick);
   }
 
   void ask_peer(const link::server_link& link) {
@@ -353,6 +391,8 @@ class cluster_monitor_state {
   server_survey latest_;
   server_survey next_;
   std::set<std::string> probed_;
+  bool is_searching_ = false;        // for a later recovery, since the start
+  std::set<std::string> responded_;  // during that search
   bool is_discarded_ = false;
   std::vector<caf::typed_response_promise<m::ClusterDiscarded>> held_;
 };

@@ -48,7 +48,7 @@ std::optional<history::access> needed_access(const request_type& type,
 bool follows_another(const leadership& server, const m::SeenState& seen) {
   if (!seen.has_epoch())  // an agent of 0.12.0 leaves the decision to the server
     return seen.pinned() && seen.cluster_id() != server.cluster_id() &&
-           !server.facts().is_adopted && !server.is_disposable();
+           !server.facts().is_adopted && !server.seen().settings().disposable_data.value_or(false);
   const m::history_id theirs{seen.cluster_id(), seen.generation()};
   return seen.pinned() ? theirs != server.history()
                        : theirs.cluster != 0 && !history::is_same(theirs, server.history());
@@ -87,7 +87,7 @@ m::result<void> check_history(const leadership& server, const std::string& datac
     return m::failure{
         m::errc::no_leader,
         fmt::format("No cluster leader: the servers form a new cluster ({}, was {}); restore a "
-                    "snapshot, or run `troupe operator cluster adopt` on one of them",
+                    "snapshot, or run `troupe operator cluster accept` on one of them",
                     own, theirs),
         m::error_reason::other_cluster};
   }
@@ -95,7 +95,7 @@ m::result<void> check_history(const leadership& server, const std::string& datac
     return m::failure{m::errc::no_leader,
                       "No cluster leader: the server lacks writes that this agent has seen, as on "
                       "an old or copied disk; start the current servers, or accept the loss with "
-                      "`troupe operator cluster adopt` on it",
+                      "`troupe operator cluster accept` on it",
                       m::error_reason::other_cluster};
   const auto theirs = position_of(seen);
   if (is_local && (is_older(applied_position(server), theirs) || !server.is_complete()) &&

@@ -17,6 +17,8 @@ constexpr seconds claim_tolerance{5};
 constexpr seconds sighting_lifetime{15};
 constexpr seconds rival_survey_interval{60};
 
+}  // namespace
+
 // The count wraps, since a single server that changes its address at each start raises it too.
 bool is_later_recovery(history_id one, history_id of) {
   constexpr auto count_max = UINT32_MAX / messages::generation_step;
@@ -26,8 +28,6 @@ bool is_later_recovery(history_id one, history_id of) {
   return is_same({one.cluster, 0}, {of.cluster, 0}) && one.generation != 0 && ahead > 0 &&
          ahead <= count_max / 2;
 }
-
-}  // namespace
 
 bool is_same_term(const messages::log_mark& one, const messages::log_mark& other) {
   return one.term_start == other.term_start && one.term_stamp == other.term_stamp;
@@ -69,8 +69,8 @@ bool is_rebuilt_source(std::uint64_t recorded, std::uint64_t source) {
   return recorded != 0 && recorded != source;
 }
 
-history_core::history_core(memory stored, milliseconds election_wait)
-    : known_(std::move(stored)), election_wait_(election_wait) {}
+history_core::history_core(memory stored, milliseconds election_wait, settings own)
+    : known_(std::move(stored)), election_wait_(election_wait), settings_(own) {}
 
 void history_core::serve(history_id own, role as) {
   role_ = as;
@@ -100,6 +100,7 @@ event history_core::observe_own(const report& from, instant now) {
   if (from.is_live() && known_.live_at == instant() && from.log.index != 0)
     known_.policy_index = 0;
   known_.live_at = std::max(known_.live_at, now - from.lag);
+  was_live_ = was_live_ || from.is_live();
   for (auto& [id, other] : others_) {
     other.own_is_lost = other.own_is_lost && !from.is_live();
     if (known_.live_at > other.claim_seen_at + report_delay_max)
@@ -118,6 +119,7 @@ event history_core::observe_own(const report& from, instant now) {
     known_.claim = from.claim;
     known_.is_adopted = from.is_adopted;
     rolled_back_at_ = {};
+    replaced_.reset();
   }
   if (from.log.index > known_.log.index) {
     known_.log = from.log;
@@ -232,11 +234,13 @@ event history_core::observe_other(const report& from, instant now) {
 event history_core::on_survey(instant began, instant now) {
   surveyed_at_ = now;
   is_in_doubt_ = false;
-  const milliseconds wait = heard_at_ >= began ? election_wait_ : connect_wait;
   for (auto& [id, other] : others_) {
     // Time in which this node was paused or cut off from everyone proves nothing.
     if (other.last_seen < began)
       other.first_seen = now;
+    // A server that abstains has no election to wait for.
+    const milliseconds wait =
+        heard_at_ >= began && !yields_to(other) ? election_wait_ : connect_wait;
     other.own_is_lost = began >= std::max(other.first_seen, known_.live_at) + wait;
   }
   if (const auto decided = decide_branch(began, now); decided != event::none)
@@ -246,7 +250,7 @@ event history_core::on_survey(instant began, instant now) {
 
 void history_core::forget() {
   const auto epoch = epoch_;
-  *this = history_core({}, election_wait_);
+  *this = history_core({}, election_wait_, settings_);
   epoch_ = epoch + 1;
 }
 
@@ -259,6 +263,9 @@ event history_core::follow_if_due(instant now) {
   }
   if (newest == nullptr)
     return event::none;
+  replaced_.reset();
+  if (!known_.at_stake.is_disposable && !is_ordered(*newest))
+    replaced_ = {known_.followed, now};
   reject(known_.followed, known_.claim);
   known_.live_at = newest->live_at;
   start_at(newest->latest);
@@ -267,16 +274,49 @@ event history_core::follow_if_due(instant now) {
   return event::replaced;
 }
 
-bool history_core::may_follow(const other_history& other) const {
-  const bool is_agent = role_ == role::agent;
-  if (is_agent && known_.at_stake == stake::disposable)
-    return true;
-  if (is_rejected(other) || role_ == role::only_voter)
+// Whether an operator has put it in the place of the own history.
+bool history_core::is_ordered(const other_history& other) const {
+  const auto& theirs = other.latest;
+  if (is_rejected(other) || !is_recent(other) || role_ == role::only_voter)
     return false;
-  if (is_recent(other) && is_later_recovery(other.latest.of, known_.followed))
+  const bool is_recovery = is_later_recovery(theirs.of, known_.followed);
+  if (role_ == role::agent)
+    return is_recovery || theirs.is_adopted;
+  // Without the tolerance of is_recent(), since writes are at stake. A time that the other cluster
+  // has not reached yet is from a wrong clock.
+  const auto their_now = theirs.claim + (theirs.claim_age + claim_tolerance).count();
+  const bool has_written_since =
+      theirs.claim > 1 && last_write_ms_ > theirs.claim && last_write_ms_ <= their_now;
+  return is_recovery && !has_written_since;
+}
+
+bool history_core::may_follow(const other_history& other) const {
+  if (is_ordered(other))
     return true;
-  return is_agent &&
-         ((is_recent(other) && other.latest.is_adopted) || known_.at_stake == stake::registrations);
+  if (role_ != role::agent)
+    return false;
+  const auto& theirs = other.latest;
+  if (known_.at_stake.is_disposable)
+    return true;
+  // A recovery that is not recent was made while the own cluster kept running.
+  const bool is_rival = std::ranges::count(known_.rejected, theirs.of, &rejected_claim::of) > 0 ||
+                        (known_.at_stake.has_data && is_later_recovery(theirs.of, known_.followed));
+  const bool may_be_copy = theirs.is_adopted || theirs.of.cluster == known_.followed.cluster;
+  return !is_rival && !needs_operator(known_.at_stake, theirs.at_stake, may_be_copy, settings_);
+}
+
+// A cluster that has only just lost its leader may elect another, and so stay beside a copy.
+bool history_core::yields_to(const other_history& other) const {
+  return role_ == role::server && is_ordered(other) &&
+         (!was_live_ || other.first_seen > known_.live_at + election_wait_);
+}
+
+std::optional<history_id> history_core::superseded_by(instant now) const {
+  for (const auto& [id, other] : others_) {
+    if (now - other.last_seen <= sighting_lifetime && yields_to(other))
+      return id;
+  }
+  return std::nullopt;
 }
 
 void history_core::start_at(const report& from) {

@@ -7,6 +7,7 @@
 #include <optional>
 #include <vector>
 
+#include "actors/runtime/history/stake.hpp"
 #include "messages/cluster/history.hpp"
 
 namespace troupe::actors::history {
@@ -20,9 +21,7 @@ inline constexpr milliseconds default_election_wait{10'000};
 inline constexpr milliseconds report_delay_max{1000};
 inline constexpr std::size_t histories_max = 8;
 
-// What leaving a history would lose. The values of this and the next travel between nodes.
-enum class stake : std::uint8_t { data = 0, registrations = 1, disposable = 2 };
-// What a node may ask of a history that it does not follow.
+// What a node may ask of a history that it does not follow. The values travel between nodes.
 enum class access : std::uint8_t { none = 0, operate = 1, register_services = 2 };
 enum class role : std::uint8_t { agent, server, only_voter };
 enum class event : std::uint8_t { none, replaced, rolled_back };
@@ -33,7 +32,7 @@ struct report {
   std::uint64_t claim = 0;
   milliseconds claim_age{0};
   bool is_adopted = false;
-  stake at_stake = stake::data;
+  stake at_stake = {};
   milliseconds lag{0};
   bool is_complete = true;
   std::uint64_t policy_index = 0;  // of the last write that may have reduced access
@@ -58,7 +57,7 @@ struct memory {
   history_id followed;
   std::uint64_t claim = 0;
   bool is_adopted = false;
-  stake at_stake = stake::disposable;
+  stake at_stake = {.is_disposable = true};
   std::uint64_t policy_index = 0;
   messages::log_mark log;
   instant live_at{0};
@@ -69,6 +68,7 @@ struct memory {
 
 // A cluster has no ID during its bootstrap, or while it has a server of 0.10.0.
 bool is_same(history_id one, history_id other);
+bool is_later_recovery(history_id one, history_id of);
 
 bool is_same_term(const messages::log_mark& one, const messages::log_mark& other);
 // Whether the two cannot be in one log: their terms overlap, and are not the same.
@@ -91,12 +91,21 @@ bool may_add(history_id leader, const candidate& server);
 // Replicas follow only the cluster that their datacenter has recorded; 0: none yet.
 bool is_rebuilt_source(std::uint64_t recorded, std::uint64_t source);
 
+// A move to another history that no operator has asked for.
+struct replacement {
+  history_id former;
+  instant at{0};
+};
+
 class history_core {
  public:
-  explicit history_core(memory stored = {}, milliseconds election_wait = default_election_wait);
+  explicit history_core(memory stored = {}, milliseconds election_wait = default_election_wait,
+                        settings own = {});
 
   // For a server's own datacenter.
   void serve(history_id own, role as);
+  // The time in the last entry of a server's log at its start, in Unix milliseconds.
+  void set_last_write(std::uint64_t unix_ms) { last_write_ms_ = unix_ms; }
   event observe(const report& from, instant now);
   // Every known server has responded or failed since `began`.
   event on_survey(instant began, instant now);
@@ -109,11 +118,15 @@ class history_core {
   access access_to(history_id other) const;
   // A live history that needs an operator before it replaces the lost one.
   std::optional<history_id> refused(instant now) const;
+  // Of a server: the recovery to which it is about to yield. It must not vote meanwhile.
+  std::optional<history_id> superseded_by(instant now) const;
   bool has_adopted(std::uint64_t cluster) const;
   // Of a server, for its reports of that claim.
   std::vector<history_id> ran_beside(std::uint64_t claim) const;
   // 0: there was none since the last claim.
   instant rolled_back_at() const { return rolled_back_at_; }
+  // Unset: there was none since the last claim.
+  const std::optional<replacement>& replaced() const { return replaced_; }
 
  private:
   struct other_history {
@@ -145,10 +158,13 @@ class history_core {
   void reject(history_id of, std::uint64_t claim);
   bool is_rejected(const other_history& other) const;
   bool is_recent(const other_history& other) const;
+  bool is_ordered(const other_history& other) const;
   bool may_follow(const other_history& other) const;
+  bool yields_to(const other_history& other) const;
 
   memory known_;
   milliseconds election_wait_;
+  settings settings_;
   role role_ = role::agent;
   std::map<history_id, other_history> others_;
   std::optional<branch> branch_;
@@ -159,11 +175,14 @@ class history_core {
   std::uint64_t own_claim_ = 0;
   instant own_claim_at_{0};
   std::vector<history_id> ran_beside_;
+  std::uint64_t last_write_ms_ = 0;
+  bool was_live_ = false;  // since its start
   std::uint32_t epoch_ = 0;
   instant heard_at_{0};
   instant advanced_at_{0};
   instant surveyed_at_{0};
   instant rolled_back_at_{0};
+  std::optional<replacement> replaced_;
   bool is_in_doubt_ = false;  // until the next survey
 };
 

@@ -20,7 +20,8 @@ result<void> take_bootstrap(agent_config& to) {
   if (expect > 0 && !to.server)
     return failure{errc::bad_request, "'bootstrap_expect > 0' requires 'server = true'"};
   if (to.disposable_data && !to.server)
-    to.warnings.emplace_back("disposable_data has no effect on a client agent: set it on servers");
+    to.warnings.emplace_back(
+        "disposable_data = true has no effect on a client agent: set it on servers");
   to.disposable_data |= to.dev;
   const auto& snapshot = to.source.bootstrap_snapshot();
   if (snapshot.path().empty() &&

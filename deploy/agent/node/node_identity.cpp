@@ -9,6 +9,7 @@
 
 #include "deploy/agent/config/agent_config_peering.hpp"
 #include "deploy/agent/config/debug_config.hpp"
+#include "deploy/agent/node/seen_state_files.hpp"
 #include "gateway/grpc/envoy_versions.hpp"
 #include "messages/catalog/locality.hpp"
 #include "messages/cluster/feature_level.hpp"
@@ -101,6 +102,9 @@ messages::result<std::string> node_id(const agent_config& config,
     return known;
   const std::string id = known->empty() ? random_uuid() : *known;
   if (const auto stored = read_node_id(data_dir); !stored || *stored != id) {
+    // First, since the files of 0.13.0 do not name their node.
+    if (auto removed = remove_seen_state(data_dir); !removed)
+      return removed.error();
     if (auto written = storage::write_durably(data_dir / node_id_file, id); !written)
       return written.error();
   }

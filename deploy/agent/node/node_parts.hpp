@@ -99,6 +99,7 @@ struct node_data {
   std::optional<storage::data_directory> directory = {};
   actors::raft::raft_storage storage = {};
   storage::cluster_identity cluster = {};  // as it was at the start
+  std::uint64_t last_write_ms = 0;         // the same, in Unix time
   bool is_new_server = false;
   std::shared_ptr<copy_check> copies = {};  // of a server with a data directory
 

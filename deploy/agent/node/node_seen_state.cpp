@@ -15,6 +15,20 @@
 
 namespace troupe::agent {
 
+namespace {
+
+actors::history::settings history_settings_of(const agent_config& config) {
+  actors::history::settings own{.acls_enabled = config.acl.enabled,
+                                .acls_deny = config.acl.default_policy != "allow"};
+  if (config.source.has_disposable_data() || config.dev)
+    own.disposable_data = config.disposable_data;
+  if (!config.default_intention_policy.empty())
+    own.intentions_allow = config.default_intention_policy == "allow";
+  return own;
+}
+
+}  // namespace
+
 void repeat_disk_work(actors::io_thread& home, const std::function<void()>& work) {
   home.post_after(actors::until_next_second(actors::steady_now()), [&home, work] {
     actors::run_disk_work(work, [&home, work] { repeat_disk_work(home, work); });
@@ -29,9 +43,13 @@ void rpc_actors::track_seen_state(actors::link::link_options& options) {
   const auto elections = 20 * config.election_timeout();
   seen.reset(config.datacenter, options.server,
              std::max(actors::history::default_election_wait,
-                      std::chrono::ceil<std::chrono::milliseconds>(elections)));
-  const auto files = std::make_shared<seen_state_files>(data.directory->path(), config.datacenter);
+                      std::chrono::ceil<std::chrono::milliseconds>(elections)),
+             history_settings_of(config));
+  const auto files =
+      std::make_shared<seen_state_files>(data.directory->path(), config.datacenter, data.id);
   files->load(seen);
+  if (config.server)
+    seen.with_core(config.datacenter, [&](auto& core) { core.set_last_write(data.last_write_ms); });
   seen_state_guard = {nullptr, [files, &seen, server = options.server](void*) {
                         if (server != nullptr)  // its log says when its cluster was last live
                           files->save_marker(*server);

@@ -19,6 +19,7 @@
 #include "deploy/agent/node/node_parts.hpp"
 #include "deploy/agent/node/peers_file.hpp"
 #include "deploy/agent/node/restart.hpp"
+#include "messages/limits/raft.hpp"
 #include "messages/network/host_port.hpp"
 #include "storage/data_dir/damaged_files.hpp"
 #include "storage/data_dir/data_directory.hpp"
@@ -61,6 +62,14 @@ result<void> recover_if_moved(const storage::data_directory& directory,
   own->set_address(messages::host_port(config.advertise_addr, std::to_string(config.ports.server)));
   return storage::recover_quorum(directory, server, std::move(configuration),
                                  actors::unix_now_ns() / 1'000'000);
+}
+
+// 0: the log holds no entry.
+std::uint64_t last_entry_time(const storage::log_view& log) {
+  if (log.last_index() < log.first_index())
+    return 0;
+  const auto last = log.entries(log.last_index(), 1, messages::limits::raft_bytes_per_message_max);
+  return last.empty() ? 0 : static_cast<std::uint64_t>(last.front().written_at_ms());
 }
 
 }  // namespace
@@ -134,7 +143,9 @@ result<void> node_data::open_state(const node_security& security) {
       .set(static_cast<double>(storage::count_damaged_copies(*directory)));
   storage = {opened->log, opened->machine};
   cluster = opened->identity;
-  view.leads.set_disposable(config.disposable_data);
+  last_write_ms = last_entry_time(storage.log->view());
+  // Until the cluster monitor has looked for a later recovery.
+  view.leads.set_abstains(cluster.has_other_voters && storage.log->view().last_index().value > 0);
   if (!temporary)
     storage::process_disk_reserve().open(directory->path());
   is_new_server = opened->is_new;

@@ -9,6 +9,7 @@
 #include "actors/runtime/leadership.hpp"
 #include "actors/runtime/outside.hpp"
 #include "actors/telemetry/log.hpp"
+#include "storage/data_dir/data_directory.hpp"
 
 namespace troupe::agent {
 
@@ -16,6 +17,7 @@ namespace {
 
 namespace history = actors::history;
 
+constexpr std::string_view local_name = "seen-state";
 constexpr std::string_view remote_prefix = "seen-state-";
 constexpr std::string_view marker_name = "seen-state.newer";
 
@@ -29,7 +31,7 @@ storage::checked_fields seen_fields(const history::memory& known) {
           {"index", to_string(known.policy_index)},
           {"claim", to_string(known.claim)},
           {"adopted", known.is_adopted ? "1" : "0"},
-          {"stake", to_string(static_cast<int>(known.at_stake))},
+          {"stake", to_string(history::encode_stake(known.at_stake))},
           {"log_index", to_string(known.log.index)},
           {"term_start", to_string(known.log.term_start)},
           {"term_stamp", to_string(known.log.term_stamp)},
@@ -43,7 +45,7 @@ history::memory parse_seen(storage::checked_fields fields) {
   history::memory known{.followed = {number("cluster_id"), number("generation")},
                         .claim = number("claim"),
                         .is_adopted = number("adopted") != 0,
-                        .at_stake = static_cast<history::stake>(number("stake")),
+                        .at_stake = history::decode_stake(number("stake")),
                         .policy_index = number("index"),
                         .log = {number("log_index"), number("term_start"), number("term_stamp")},
                         .live_at = history::instant(number("live_at_ms")),
@@ -66,21 +68,45 @@ bool is_save_due(history::memory saved, const history::memory& known) {
   return saved != known;
 }
 
+std::vector<std::string> remote_datacenters(const std::filesystem::path& data_dir) {
+  std::vector<std::string> datacenters;
+  std::error_code ignored;
+  for (const auto& entry : std::filesystem::directory_iterator(data_dir, ignored)) {
+    const auto name = entry.path().filename().string();
+    if (name.starts_with(remote_prefix) && !entry.path().has_extension())
+      datacenters.push_back(name.substr(remote_prefix.size()));
+  }
+  return datacenters;
+}
+
 }  // namespace
+
+messages::result<void> remove_seen_state(const std::filesystem::path& data_dir) {
+  std::vector files{data_dir / local_name};
+  for (const auto& datacenter : remote_datacenters(data_dir))
+    files.push_back(data_dir / (std::string(remote_prefix) + datacenter));
+  for (const auto& file : files) {
+    if (std::error_code error; !std::filesystem::remove(file, error) && error)
+      return storage::file_failure(error.value(), "remove", file);
+  }
+  return {};
+}
 
 bool has_served_newer_state(const std::filesystem::path& data_dir) {
   std::error_code error;
   return std::filesystem::exists(data_dir / marker_name, error) || error;
 }
 
-seen_state_files::seen_state_files(std::filesystem::path data_dir, std::string datacenter)
+seen_state_files::seen_state_files(std::filesystem::path data_dir, std::string datacenter,
+                                   std::string node_id)
     : data_dir_(std::move(data_dir)),
       datacenter_(std::move(datacenter)),
+      node_id_(std::move(node_id)),
       has_marker_(has_served_newer_state(data_dir_)) {}
 
 std::filesystem::path seen_state_files::file_of(const std::string& datacenter) const {
-  return data_dir_ /
-         (datacenter == datacenter_ ? "seen-state" : std::string(remote_prefix) + datacenter);
+  return data_dir_ / (datacenter == datacenter_ ? std::string(local_name)
+                                                : std::string(remote_prefix) + datacenter);
 }
 
 void seen_state_files::load(actors::seen_state& into) {
@@ -90,13 +116,8 @@ void seen_state_files::load(actors::seen_state& into) {
         "until it has caught up with a leader. To accept that revoked access may return, stop it "
         "and delete {}",
         (data_dir_ / marker_name).string());
-  std::vector datacenters{datacenter_};
-  std::error_code ignored;
-  for (const auto& entry : std::filesystem::directory_iterator(data_dir_, ignored)) {
-    const auto name = entry.path().filename().string();
-    if (name.starts_with(remote_prefix) && !entry.path().has_extension())
-      datacenters.push_back(name.substr(remote_prefix.size()));
-  }
+  auto datacenters = remote_datacenters(data_dir_);
+  datacenters.push_back(datacenter_);
   for (const auto& datacenter : datacenters) {
     const auto text = storage::read_if_present(file_of(datacenter));
     if (text && text->empty())
@@ -105,8 +126,9 @@ void seen_state_files::load(actors::seen_state& into) {
     if (!fields)
       actors::log::warn("agent: {}; an outdated server may go unnoticed",
                         text ? file_of(datacenter).string() + " is damaged" : text.error().detail);
-    // The agent may have been moved to another datacenter.
-    else if (fields->try_emplace("datacenter", datacenter).first->second == datacenter)
+    // The agent may have been moved to another datacenter, or given another ID.
+    else if (fields->try_emplace("datacenter", datacenter).first->second == datacenter &&
+             fields->try_emplace("node_id", node_id_).first->second == node_id_)
       into.restore(datacenter, saved_[datacenter] = parse_seen(*std::move(fields)));
   }
 }
@@ -125,6 +147,7 @@ void seen_state_files::save(const actors::seen_state& from, bool all) {
       known.live_at += clock_step;
     auto fields = seen_fields(known);
     fields["datacenter"] = datacenter;
+    fields["node_id"] = node_id_;
     if (write(file_of(datacenter), fields))
       saved = core.known();
   }

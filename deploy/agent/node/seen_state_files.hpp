@@ -7,6 +7,7 @@
 #include <string>
 
 #include "actors/runtime/seen_state.hpp"
+#include "messages/result.hpp"
 #include "storage/data_dir/checked_file.hpp"
 
 namespace troupe::agent {
@@ -14,9 +15,12 @@ namespace troupe::agent {
 // Whether a server stopped before its own state had caught up with one that it forwarded reads to.
 bool has_served_newer_state(const std::filesystem::path& data_dir);
 
+// For a new node ID, as on a host that was made from an image.
+messages::result<void> remove_seen_state(const std::filesystem::path& data_dir);
+
 class seen_state_files {
  public:
-  seen_state_files(std::filesystem::path data_dir, std::string datacenter);
+  seen_state_files(std::filesystem::path data_dir, std::string datacenter, std::string node_id);
 
   void load(actors::seen_state& into);
   // Writes what has changed, or with `all` everything. It may block.
@@ -30,6 +34,7 @@ class seen_state_files {
 
   std::filesystem::path data_dir_;
   std::string datacenter_;
+  std::string node_id_;
   std::map<std::string, actors::history::memory> saved_;
   bool has_marker_;
   bool has_failed_ = false;

@@ -74,14 +74,63 @@ TEST(history_core, a_server_waits_for_elections_despite_a_delayed_heartbeat) {
 TEST(history_core, an_election_at_any_time_of_the_wait_rejects_the_recovery_for_good) {
   for (int elected = 102; elected <= 110; ++elected) {
     auto core = server_core();
+    core.observe({.of = {1, 0}}, 99s);
     EXPECT_EQ(leaves_at(core, 100, 200, elected), 0) << elected;
   }
+}
+
+TEST(history_core, a_returning_server_waits_only_for_a_leader_that_exists) {
+  auto with_leader = server_core();
+  auto without = server_core();
+  EXPECT_EQ(leaves_at(with_leader, 100, 200, 102), 0);
+  EXPECT_EQ(leaves_at(without, 100, 200, 103), 102);
 }
 
 TEST(history_core, the_wait_starts_over_after_a_pause) {
   auto core = server_core();
   EXPECT_EQ(leaves_at(core, 100, 109, 100), 0);
-  EXPECT_EQ(leaves_at(core, 160, 200, 100), 170);
+  EXPECT_EQ(leaves_at(core, 160, 200, 100), 162);  // it abstains, so no election is awaited
+}
+
+// A server starts at 10 h, and its log ends at `written`. Returns whether it abstains.
+bool abstains(instant written, report recovery, role as = role::server) {
+  auto core = server_core(as);
+  core.set_last_write(static_cast<std::uint64_t>(written.count()));
+  core.observe({.of = {1, 0}, .lag = written < 10h ? 10h - written + 2s : 1000h}, 10h);
+  core.observe(recovery, 10h);
+  return core.superseded_by(10h).has_value();
+}
+
+const report recovery_at_9h{.of = {1, 1}, .claim = milliseconds(9h).count(), .claim_age = 1h};
+
+TEST(history_core, a_returning_server_abstains_unless_it_has_a_write_from_after_the_recovery) {
+  EXPECT_TRUE(abstains(9h - 1ms, recovery_at_9h));
+  EXPECT_FALSE(abstains(9h + 1ms, recovery_at_9h));
+  EXPECT_TRUE(abstains(20h, recovery_at_9h));  // its clock was wrong
+  EXPECT_FALSE(abstains(8h, recovery_at_9h, role::only_voter));
+}
+
+TEST(history_core, a_returning_server_abstains_for_a_recovery_only_if_that_has_had_a_leader) {
+  auto restarting = recovery_at_9h;
+  restarting.lag = 1min;
+  EXPECT_TRUE(abstains(8h, restarting));
+  EXPECT_FALSE(abstains(8h, {.of = {1, 1}, .claim = 5, .claim_age = 10h, .lag = 2h}));
+}
+
+TEST(history_core, a_server_votes_again_once_the_recovery_is_gone_or_a_peer_has_run_since) {
+  auto core = server_core();
+  core.observe({.of = {1, 0}, .lag = 2h}, 10h);
+  core.observe(recovery_at_9h, 10h);
+  EXPECT_TRUE(core.superseded_by(10h + 15s));
+  EXPECT_FALSE(core.superseded_by(10h + 16s));
+  core.observe({.of = {1, 0}, .lag = 1min}, 10h + 1s);
+  EXPECT_FALSE(core.superseded_by(10h + 1s));
+}
+
+TEST(history_core, a_server_that_has_just_lost_its_leader_votes_despite_a_recovery) {
+  auto core = server_core();
+  EXPECT_EQ(leaves_at(core, 100, 105, 100), 0);
+  EXPECT_FALSE(core.superseded_by(105s));
 }
 
 TEST(history_core, an_adoption_counts_even_if_the_servers_clock_makes_it_look_old) {

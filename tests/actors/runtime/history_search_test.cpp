@@ -19,9 +19,13 @@ namespace {
 
 using namespace std::chrono_literals;
 
+// How all clusters of a search are set up, and what a write adds.
+enum class setup : std::uint8_t { keys, kept_keys, default_deny, denying_intentions, disposable };
+
 struct cluster {
   history_id id;
   instant acted_at{};  // the last bootstrap, recovery, restore or adoption
+  instant written_at{};
   bool is_adopted = false;
   bool has_data = false;
   bool is_up = true;
@@ -31,12 +35,20 @@ struct cluster {
   std::set<history_id> ran_beside = {};  // since `acted_at`
 };
 
+// A crash may lose when the cluster was last live, but not the rejected claims.
+history_core restarted(const cluster& one) {
+  memory stored;
+  stored.rejected = one.leader.known().rejected;
+  return history_core(stored);
+}
+
 struct observer {
   history_core core = history_core();
   std::size_t home = 0;  // in world::clusters
   instant saw_live_at{};
   cluster seen = {};                         // its home at that time
   std::map<std::size_t, instant> left = {};  // with the last act that it had seen of each
+  std::set<std::size_t> rivals = {};         // known to have run beside its home
 };
 
 // How often each outcome was checked.
@@ -50,7 +62,7 @@ struct world {
   std::optional<cluster> copy;
   observer agent;
   observer server;
-  bool is_disposable = false;
+  setup kind = setup::keys;
   bool is_cut = false;       // the observers, from the first cluster
   bool is_isolated = false;  // the first cluster, from the other clusters too
   bool is_offline = false;
@@ -58,15 +70,17 @@ struct world {
   const char* broken = nullptr;
 
   cluster& home() { return clusters[agent.home]; }
+  bool is_disposable() const { return kind == setup::disposable; }
   bool reaches(std::size_t one) const { return clusters[one].is_up && !(is_cut && one == 0); }
 
   void write(cluster& to, std::uint64_t entries) {
     to.writes |= std::uint64_t{1} << next_write++;
     to.log.index += entries;
+    to.written_at = now;
   }
   void start(cluster& one) {
     one.is_up = true;
-    one.leader = history_core();
+    one.leader = restarted(one);
     one.leader.serve(one.id, role::server);
     write(one, 1);
     one.log = {one.log.index, one.log.index, static_cast<std::uint64_t>(now.count())};
@@ -83,15 +97,25 @@ struct world {
   }
   history_id new_id() const { return {clusters.size() + 1, 0}; }
 
+  stake stake_in(const cluster& of) const {
+    const bool denies = kind == setup::denying_intentions && of.has_data;
+    settings configured{.acls_enabled = kind == setup::default_deny, .acls_deny = true};
+    if (kind == setup::kept_keys || is_disposable())
+      configured.disposable_data = is_disposable();
+    return stake_of({.has_data = of.has_data,
+                     .rules = {.has_intentions = denies, .has_denials = denies},
+                     .log = {}},
+                    configured);
+  }
+
   report report_to(const observer& node, const cluster& of, milliseconds later = 0s) const {
     const auto& known = node.core.known();
-    const auto held = of.has_data ? stake::data : stake::registrations;
     const bool refutes = known.followed == of.id && known.log.index > of.log.index;
     return {.of = of.id,
             .claim = static_cast<std::uint64_t>(of.acted_at.count()),
             .claim_age = now + later - of.acted_at,
             .is_adopted = of.is_adopted,
-            .at_stake = is_disposable ? stake::disposable : held,
+            .at_stake = stake_in(of),
             .policy_index = of.log.index,
             .log = of.log,
             .refuted_epoch = refutes ? std::optional(node.core.epoch()) : std::nullopt,
@@ -114,6 +138,7 @@ struct world {
         own.leader.observe(report_to(server, clusters[other]), now + 1s);
         own.ran_beside.insert(clusters[other].id);
       }
+      own.leader.observe(report_to(server, own), now + 3s);
     }
   }
 
@@ -135,21 +160,36 @@ struct world {
     }
   }
 
-  bool replaces(const cluster& other, const observer& node, bool is_server) const {
-    const bool is_recovery =
-        other.id.cluster == node.seen.id.cluster &&
-        messages::recoveries(other.id.generation) > messages::recoveries(node.seen.id.generation);
+  static bool is_recovery(const cluster& one, const cluster& of) {
+    return one.id.cluster == of.id.cluster &&
+           messages::recoveries(one.id.generation) > messages::recoveries(of.id.generation);
+  }
+
+  // By an operator's act.
+  static bool replaces(const cluster& other, const observer& node, bool is_server) {
     return other.acted_at > node.saw_live_at &&
-           (is_recovery || (!is_server && (other.is_adopted || !node.seen.has_data)));
+           (is_recovery(other, node.seen) || (!is_server && other.is_adopted));
+  }
+
+  // Whether an agent may go there without an operator.
+  bool is_open(std::size_t to, const observer& node) const {
+    if (node.left.contains(to) || node.rivals.contains(to) ||
+        (node.seen.has_data && is_recovery(clusters[to], node.seen)))
+      return is_disposable();
+    if (kind == setup::default_deny)  // a copy may have revoked tokens
+      return clusters[to].id.cluster != node.seen.id.cluster && !clusters[to].is_adopted;
+    return kind == setup::keys || is_disposable() || !node.seen.has_data;
   }
 
   void check_move(observer& node, std::size_t to, bool is_server) {
     ++outcomes[is_server ? "server moves" : "agent moves"];
-    REQUIRE(!reaches(node.home) && reaches(to));                     // 1
-    REQUIRE(!meet(node.home, to) || (is_disposable && !is_server));  // 1
-    const bool may_lose = is_server || (node.seen.has_data && !is_disposable);
-    REQUIRE(!may_lose || replaces(clusters[to], node, is_server));  // 2 and 5
-    if (node.left.contains(to) && !is_disposable) {
+    REQUIRE(!reaches(node.home) && reaches(to));                       // 1
+    REQUIRE(!meet(node.home, to) || (is_disposable() && !is_server));  // 1
+    const bool is_ordered = replaces(clusters[to], node, is_server);
+    REQUIRE(is_ordered || (!is_server && is_open(to, node)));  // 2 and 5
+    outcomes["moves without an operator"] += !is_ordered;
+    REQUIRE(is_ordered || is_disposable() || node.core.replaced().has_value());
+    if (node.left.contains(to) && !is_disposable()) {
       ++outcomes["returns"];
       REQUIRE(clusters[to].acted_at > node.left[to]);  // 2
     }
@@ -163,7 +203,7 @@ struct world {
       ++outcomes["refusals"];
       const bool is_rival = clusters[i].ran_beside.contains(node.seen.id);
       REQUIRE((is_rival || !replaces(clusters[i], node, is_server)) &&
-              (is_server || !is_disposable));             // 5, 6
+              (is_server || !is_open(i, node)));          // 5, 6
       REQUIRE(node.core.refused(now + 14s).has_value());  // 6
     }
   }
@@ -180,6 +220,11 @@ struct world {
 
   void settle(observer& node, bool is_server) {
     const auto epoch = node.core.epoch();
+    for (std::size_t i = 0; i < clusters.size(); ++i) {
+      if (i != node.home && reaches(i) &&
+          (reaches(node.home) || clusters[i].ran_beside.contains(node.seen.id)))
+        node.rivals.insert(i);
+    }
     run(node, is_server);
     const auto followed = static_cast<std::size_t>(
         std::ranges::find(clusters, node.core.known().followed, &cluster::id) - clusters.begin());
@@ -209,6 +254,29 @@ struct world {
       settle(server, true);
     }
     now += 16s;
+  }
+
+  // The servers of a stopped cluster start, with their logs and the claims that they have rejected.
+  void check_return(std::size_t stopped) {
+    const auto& own = clusters[stopped];
+    auto core = restarted(own);
+    core.serve(own.id, role::server);
+    core.set_last_write(static_cast<std::uint64_t>(own.written_at.count()));
+    bool must_yield = false;
+    for (const auto at : {now, now + 2s}) {
+      core.observe({.of = own.id, .lag = at - own.written_at}, at);
+      for (const auto& other : clusters) {
+        if (!other.is_up)
+          continue;
+        core.observe(report_to(server, other, at - now), at);
+        must_yield = must_yield || (is_recovery(other, own) && other.acted_at > own.written_at &&
+                                    !other.ran_beside.contains(own.id));
+      }
+      REQUIRE(core.superseded_by(at).has_value() == must_yield);
+      core.on_survey(at, at);
+    }
+    ++outcomes[must_yield ? "servers yield" : "servers stay"];
+    REQUIRE((core.known().followed != own.id) == must_yield);
   }
 
   // 6: whichever cluster the operator keeps, the command in the refusal brings the agent there.
@@ -296,6 +364,10 @@ void search(const world& from, const std::string& path, int depth) {
     action(next);
     next.settle();
     next.check_ways_back();
+    for (std::size_t i = 0; i < next.clusters.size(); ++i) {
+      if (!next.clusters[i].is_up)
+        next.check_return(i);
+    }
     ++outcomes["states"];
     ASSERT_STREQ(next.broken, nullptr) << path << name;
     if (depth > 1)
@@ -304,18 +376,25 @@ void search(const world& from, const std::string& path, int depth) {
 }
 
 TEST(history_search, no_sequence_of_operator_actions_breaks_an_invariant) {
-  for (const auto at_stake : {stake::data, stake::registrations, stake::disposable}) {
+  using enum setup;
+  for (const auto& [kind, has_data] : {std::pair{keys, true},
+                                       {kept_keys, true},
+                                       {kept_keys, false},
+                                       {default_deny, true},
+                                       {denying_intentions, true},
+                                       {disposable, true}}) {
     world start;
-    start.is_disposable = at_stake == stake::disposable;
-    start.found({.id = start.new_id(), .has_data = at_stake != stake::registrations});
+    start.kind = kind;
+    start.found({.id = start.new_id(), .has_data = has_data});
     start.server.core.serve(start.home().id, role::server);
     start.settle();
     start.copy = start.home();
-    search(start, "stake " + std::to_string(static_cast<int>(at_stake)) + ": ",
+    search(start, "setup " + std::to_string(static_cast<int>(kind)) + ": ",
            troupe::tests::size(4, 5));
   }
   for (const auto* each :
-       {"states", "agent moves", "server moves", "returns", "refusals", "rollbacks"}) {
+       {"states", "agent moves", "server moves", "returns", "refusals", "rollbacks",
+        "moves without an operator", "servers yield", "servers stay"}) {
     EXPECT_GT(outcomes[each], 0) << each;
     std::cout << each << ": " << outcomes[each] << '\n';
   }

@@ -124,10 +124,6 @@ def recover_quorum(run, node, fault):
             server.start()
             if fault.variant == "one at a time":
                 wait_for_voters(node, count)
-        if fault.variant == "together":
-            both = f"It has a leader. Its servers: {lost[0].name}, {lost[1].name}"
-            other = wait_until_listed(node, "cluster_conflict", Detail=both)["Subject"]
-            retry([node], "PUT", f"/v1/operator/cluster/discard?cluster={other}", timeout=30)
         wait_for_voters(node, 3)
 
 

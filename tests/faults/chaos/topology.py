@@ -30,6 +30,7 @@ SETTINGS = {
     "encrypt": base64.b64encode(os.urandom(32)).decode(),
 }
 SERVER_SETTINGS = {
+    "disposable_data": False,  # the workloads expect an outage, not an empty cluster, until the restore
     "retry_join_wan": [f"{net}.{n}" for net in NETWORKS.values() for n in (1, 2, 3)],
     "ports": SETTINGS["ports"] | {"grpc_tls": 8503},
     "addresses": {"grpc_tls": "0.0.0.0"},
