@@ -48,6 +48,11 @@ bool reads_everything(const caller_ptr& who) {
          may(resource::peering, {});
 }
 
+bool have_same_content(const problem_set& one, const problem_set& other) {
+  const auto content = [](const m::Problem& each) { return each.SerializeAsString(); };
+  return std::ranges::equal(one, other, {}, content, content);
+}
+
 class list_state {
  public:
   using pointer = problem_list_actor::stateful_pointer<list_state>;
@@ -136,14 +141,13 @@ class list_state {
     problem_set found;
     if (!raft.leader_known())
       found = {unchecked(leader_sources, "They are not updated without a leader"),
-               no_leader(needs_.datacenter)};
+               no_leader(needs_)};
     else if (!version_ || !raft.is_complete() || raft.last_contact() > state_age_max)
       found = {unchecked("health", "This server's state is outdated")};
     is_current_ = found.empty();
     own_.set("leader", std::move(found), now);
     const auto before = std::exchange(own_lasting_, own_.lasting(now.steady));
-    is_changed_ = is_changed_ || !std::ranges::equal(before, own_lasting_, {},
-                                                     &m::Problem::severity, &m::Problem::severity);
+    is_changed_ = is_changed_ || !have_same_content(before, own_lasting_);
   }
 
   void check_syncs(moment now) {
@@ -152,8 +156,7 @@ class list_state {
     if (!locks)  // read_checks() reports it
       return;
     const auto before = std::exchange(stalled_syncs_, syncs_.update(*locks, is_current_, now));
-    const auto content = [](const m::Problem& each) { return each.SerializeAsString(); };
-    is_changed_ = is_changed_ || !std::ranges::equal(before, stalled_syncs_, {}, content, content);
+    is_changed_ = is_changed_ || !have_same_content(before, stalled_syncs_);
   }
 
   problem_set causes_for(const caller_ptr& who) const {
@@ -209,9 +212,20 @@ class list_state {
 
 }  // namespace
 
-m::Problem no_leader(const std::string& datacenter) {
-  return make_problem({"no_leader", critical, "This server sees no leader in " + datacenter,
-                       "The other servers have failed, are partitioned from it, or cannot vote"});
+m::Problem no_leader(const monitor_needs& needs) {
+  const auto wait = needs.bootstrap_wait->load();
+  if (!wait)
+    return make_problem({"no_leader", critical, "This server sees no leader in " + needs.datacenter,
+                         "The other servers have failed, are partitioned from it, or cannot vote"});
+  const auto title = wait->has_cluster ? "A new server of " + needs.datacenter + " is waiting: "
+                                       : "The cluster of " + needs.datacenter + " has not formed: ";
+  // With ACLs, this server has no token yet that could permit reading node names.
+  const bool hides_names = needs.access && !wait->servers.empty();
+  return make_problem({.kind = "no_leader",
+                       .severity = critical,
+                       .title = title + wait->reason,
+                       .detail = hides_names ? "The server's log names the nodes" : wait->servers,
+                       .remedy = wait->has_cluster ? "new_server" : "bootstrap"});
 }
 
 m::Problem hidden_problems() {

@@ -2,8 +2,6 @@
 // the metric. It has its own thread, because it reads the state.
 #pragma once
 
-#include <string>
-
 #include "actors/problems/monitor_actor.hpp"
 
 namespace troupe::actors::problems {
@@ -11,7 +9,8 @@ namespace troupe::actors::problems {
 // What cannot be checked without a leader.
 inline constexpr auto leader_sources = "health, agents, replication and peerings";
 
-m::Problem no_leader(const std::string& datacenter);
+// For a server.
+m::Problem no_leader(const monitor_needs& needs);
 m::Problem hidden_problems();
 // Null reads everything.
 may_read read_access_of(caller_ptr who);

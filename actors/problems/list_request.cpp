@@ -194,7 +194,7 @@ class list_request : public std::enable_shared_from_this<list_request> {
     const bool has_responded =
         is_conclusive(why) || why.code == m::errc::forbidden || why.code == m::errc::overloaded;
     if (needs_.leads != nullptr && !needs_.leads->leader_known())
-      found.push_back(no_leader(needs_.datacenter));
+      found.push_back(no_leader(needs_));
     else if (lacks_leader_)
       found.push_back(make_problem({.kind = "no_leader",
                                     .severity = critical,

@@ -3,6 +3,7 @@
 
 #include <cstddef>
 #include <functional>
+#include <memory>
 #include <string>
 #include <vector>
 
@@ -11,6 +12,8 @@
 #include "actors/problems/agent_rules.hpp"
 #include "actors/problems/interface.hpp"
 #include "actors/runtime/authorize.hpp"
+#include "actors/runtime/bootstrap_wait.hpp"
+#include "actors/runtime/latest.hpp"
 #include "actors/runtime/leadership.hpp"
 
 namespace troupe::actors::problems {
@@ -29,6 +32,7 @@ struct monitor_needs {
   // Of a server. Both outlive the actor.
   const storage::environment* state = nullptr;
   const leadership* leads = nullptr;
+  std::shared_ptr<const latest<actors::bootstrap_wait>> bootstrap_wait = {};
   std::function<std::vector<std::string>()> datacenters = {};  // unset: it has no WAN pool
   std::size_t expected_voters = 0;
   bool has_mesh = false;

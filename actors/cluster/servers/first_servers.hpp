@@ -10,25 +10,36 @@
 // imports the snapshot as the only voter, and adds the others as their leader.
 #pragma once
 
+#include <optional>
 #include <string>
 #include <variant>
 #include <vector>
 
 #include "actors/cluster/servers/server_list.hpp"
+#include "actors/runtime/bootstrap_wait.hpp"
 
 namespace troupe::actors::servers {
 
-// Not enough servers, or another one's turn.
-struct wait_for_others {
-  std::string reason;  // for the log; empty: nothing to say
-};
 struct ask_for_promises {
   std::vector<server_member> servers;  // all of them, this one among them
 };
-using first_step = std::variant<wait_for_others, ask_for_promises>;
+using first_step = std::variant<bootstrap_wait, ask_for_promises>;
 
 // `self`: this server's id. Called as long as it has no configuration.
 first_step next_step(const server_list& known, const std::string& self);
+
+// Another live server of the pool, and its response to a status request.
+struct peer_status {
+  server_member server;
+  std::optional<messages::RaftStatus> raft;  // unset: no response
+};
+
+// False while it has no log, and has never had one.
+bool has_bootstrapped(const messages::RaftStatus& raft);
+
+// For a server that has not bootstrapped, with the Raft status `own`.
+bootstrap_wait explain_wait(const server_list& known, const std::string& self,
+                            const messages::RaftStatus& own, const std::vector<peer_status>& peers);
 
 // What became of asking.
 struct promise_answer {

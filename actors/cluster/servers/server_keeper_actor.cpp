@@ -39,6 +39,10 @@ constexpr auto new_id_wait = std::chrono::seconds(1);
 constexpr auto candidate_timeout = std::chrono::seconds(3);
 constexpr auto unfit_retry_interval = std::chrono::milliseconds(1000);
 
+constexpr auto peer_survey_interval = std::chrono::milliseconds(250);
+// Shorter waits are part of a normal start.
+constexpr auto wait_warning_delay = std::chrono::seconds(10);
+
 // A server responds on its own connection. While it catches up, its configuration may lack the
 // sender or have a former address, and after a recovery on new hosts gossip may not know it either.
 m::RaftConfiguration with_announced_address(const m::RaftStatus& raft) {
@@ -112,6 +116,9 @@ class server_keeper_state {
   void act_on(const m::RaftStatus& raft) {
     const bool has_begun = raft.last_log_index() > 0 || !raft.leader_id().empty();
     interval_ = has_begun ? std::chrono::nanoseconds(interval_later) : interval_at_first;
+    report_wait(raft);
+    if (!has_bootstrapped(raft))
+      survey_peers();
     if (leads_ && raft.is_leader())
       return change_servers(raft);
     if (!has_begun)
@@ -155,7 +162,55 @@ class server_keeper_state {
     needs_.tell_links(members_.known("lan"));
   }
 
+  // -- the other servers' view ---------------------------------------------------
+
+  void survey_peers() {
+    if (surveyed_missing_ > 0 || self_->clock().now() < next_survey_)
+      return;
+    next_survey_ = self_->clock().now() + peer_survey_interval;
+    surveyed_missing_ = 1;
+    for (const auto& [id, server] : members_.by_id()) {
+      if (id == needs_.self || !server.is_alive)
+        continue;
+      const auto at = surveyed_.size();
+      surveyed_.push_back({server, std::nullopt});
+      const auto peer = needs_.find_server(id);
+      if (!peer)
+        continue;
+      ++surveyed_missing_;
+      self_->request(*peer, promise_timeout, as_this_node<m::RaftStatusQuery>())
+          .then(
+              [this, at](m::RaftStatus& raft) {
+                surveyed_[at].raft = std::move(raft);
+                on_peer_surveyed();
+              },
+              [this](const caf::error&) { on_peer_surveyed(); });
+    }
+    on_peer_surveyed();
+  }
+
+  void on_peer_surveyed() {
+    if (--surveyed_missing_ == 0)
+      peers_ = std::exchange(surveyed_, {});
+  }
+
   // -- a fresh datacenter --------------------------------------------------------
+
+  void report_wait(const m::RaftStatus& raft) {
+    if (has_bootstrapped(raft))
+      return needs_.wait->store(nullptr);
+    const auto now = self_->clock().now();
+    const auto wait = explain_wait(members_, needs_.self, raft, peers_);
+    const auto text = wait.reason + (wait.servers.empty() ? "" : ". " + wait.servers);
+    if (const auto before = needs_.wait->load(); !before || *before != wait) {
+      needs_.wait->store(std::make_shared<const bootstrap_wait>(wait));
+      warn_of_wait_at_ = now + wait_warning_delay;
+      log::info("raft: this server is in no cluster yet: {}", text);
+    } else if (now >= warn_of_wait_at_) {
+      warn_of_wait_at_ = caf::actor_clock::time_point::max();
+      log::warn("raft: this server is still in no cluster: {}", text);
+    }
+  }
 
   struct promises {
     std::vector<server_member> asked;
@@ -168,18 +223,10 @@ class server_keeper_state {
       tell_first_servers();
       return looked();
     }
-    if (!first_servers_.servers().empty())
-      log::warn(
-          "raft: no leader yet: bootstrap completes once all {} servers have voted; check that "
-          "they can reach each other's server port",
-          first_servers_.servers_size());
     first_servers_.Clear();
     auto step = next_step(members_, needs_.self);
-    if (const auto* wait = std::get_if<wait_for_others>(&step)) {
-      if (!wait->reason.empty() && std::exchange(last_reason_, wait->reason) != wait->reason)
-        log::warn("raft: not bootstrapping: {}", wait->reason);
+    if (std::holds_alternative<bootstrap_wait>(step))
       return looked();
-    }
     auto all = std::make_shared<promises>();
     all->asked = std::move(std::get<ask_for_promises>(step).servers);
     all->missing = all->asked.size();
@@ -366,7 +413,11 @@ class server_keeper_state {
   m::RaftConfiguration first_servers_;  // that this one says, until then
   std::chrono::steady_clock::time_point first_servers_until_{};
   std::chrono::nanoseconds interval_ = interval_at_first;
-  std::string last_reason_;
+  caf::actor_clock::time_point warn_of_wait_at_;
+  std::vector<peer_status> peers_;     // of the last complete survey
+  std::vector<peer_status> surveyed_;  // of the one under way
+  std::size_t surveyed_missing_ = 0;
+  caf::actor_clock::time_point next_survey_;
   std::string told_of_raft_;
 };
 

@@ -4,6 +4,7 @@
 
 #include <chrono>
 #include <functional>
+#include <memory>
 #include <optional>
 #include <string>
 
@@ -12,6 +13,8 @@
 #include "actors/cluster/interface.hpp"
 #include "actors/gossip_member/interface.hpp"
 #include "actors/raft_peer/interface.hpp"
+#include "actors/runtime/bootstrap_wait.hpp"
+#include "actors/runtime/latest.hpp"
 #include "messages/cluster/link.pb.h"
 
 namespace troupe::actors::servers {
@@ -26,6 +29,8 @@ struct server_keeper_needs {
   std::function<std::optional<distant_raft_peer_actor>(const std::string& id)> find_server = {};
   // Restarts the process. Set if this server has a snapshot to start from.
   std::function<void()> import_snapshot = {};
+  // The keeper writes it. It holds null once this server has belonged to a cluster.
+  std::shared_ptr<latest<bootstrap_wait>> wait = {};
 };
 
 server_keeper_actor spawn_server_keeper(caf::actor_system& system, server_keeper_needs needs);

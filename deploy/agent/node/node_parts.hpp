@@ -25,6 +25,7 @@
 #include "actors/rpc/transport/link_directory.hpp"
 #include "actors/rpc/transport/peer_links_actor.hpp"
 #include "actors/runtime/bell.hpp"
+#include "actors/runtime/bootstrap_wait.hpp"
 #include "actors/runtime/document_cache.hpp"
 #include "actors/runtime/io_thread.hpp"
 #include "actors/runtime/leadership.hpp"
@@ -83,6 +84,7 @@ struct cluster_view {
   shared_latest<actors::wan::federation> datacenters =
       make_latest(std::make_shared<const actors::wan::federation>());
   std::shared_ptr<actors::node_directory> nodes = std::make_shared<actors::node_directory>();
+  shared_latest<actors::bootstrap_wait> bootstrap_wait = make_latest<actors::bootstrap_wait>();
 
   find_raft_peer raft_peer_finder() const;
 };

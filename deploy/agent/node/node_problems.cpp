@@ -52,6 +52,7 @@ void agent_actors::start_problem_monitor() {
 
                      .state = config.server ? &data.storage.machine->state() : nullptr,
                      .leads = config.server ? &view.leads : nullptr,
+                     .bootstrap_wait = view.bootstrap_wait,
                      .datacenters = rpc.other_servers().expected_datacenters,
                      .expected_voters = static_cast<std::uint32_t>(config.bootstrap_expect),
                      .has_mesh = config.connect.enabled,

@@ -226,6 +226,7 @@ result<void> rpc_actors::start_links() {
   wishes.raft_peer = server.raft.peer;
   wishes.find_server = view.raft_peer_finder();
   wishes.import_snapshot = snapshot_importer(*data.directory, config);
+  wishes.wait = view.bootstrap_wait;
   host.own(actors::servers::spawn_server_keeper(*host.system, std::move(wishes)));
   return {};
 }

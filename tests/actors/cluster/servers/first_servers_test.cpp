@@ -80,9 +80,48 @@ TEST(first_servers, an_older_version_initiates_only_as_the_first_voter) {
 
 TEST(first_servers, different_expectations_are_named_and_nothing_begins) {
   const auto list = list_of({some_server("a", 1), some_server("b", 2, 5), some_server("c", 3)});
-  const auto step = next_step(list, "id-a");
-  EXPECT_EQ(std::get<wait_for_others>(step).reason,
-            "member b has bootstrap_expect = 5, but this server has 3");
+  EXPECT_TRUE(initiators_in(list).empty());
+  EXPECT_EQ(std::get<bootstrap_wait>(next_step(list, "id-a")).servers,
+            "Member b has bootstrap_expect = 5, but a has 3");
+}
+
+std::string wait_of_b(const server_list& list, const std::vector<peer_status>& peers = {},
+                      const messages::RaftStatus& own = {}) {
+  const auto wait = explain_wait(list, "id-b", own, peers);
+  return wait.reason + " | " + wait.servers;
+}
+
+TEST(first_servers, a_server_without_bootstrap_expect_explains_its_wait_too) {
+  const auto own = some_server("b", 2, 0);
+  EXPECT_EQ(wait_of_b(list_of({own})), "no live server has bootstrap_expect | Joined: b");
+  EXPECT_EQ(wait_of_b(list_of({some_server("a", 1), own})),
+            "2 of the 3 expected servers have joined | Joined: a, b");
+  EXPECT_EQ(wait_of_b(list_of({some_server("a", 1), own, some_server("c", 3, 5)})),
+            "the servers have different values of bootstrap_expect | Member c has "
+            "bootstrap_expect = 5, but a has 3");
+  EXPECT_EQ(wait_of_b(list_of({some_server("a", 1), own, some_server("c", 3)})),
+            "another server has yet to start the first election | See the status of a");
+}
+
+TEST(first_servers, the_responses_of_the_others_explain_a_wait) {
+  peer_status other{three.by_id().at("id-c"), std::nullopt};
+  EXPECT_EQ(wait_of_b(three, {other}),
+            "a server does not respond on its RPC port | No response: c");
+  other.raft.emplace();
+  messages::RaftStatus voting;
+  *voting.mutable_configuration() = configuration_of(three);
+  EXPECT_EQ(wait_of_b(three, {other}, voting),
+            "the first election needs the vote of every server | Voters: a, b, c");
+  other.raft->set_last_log_index(7);
+  EXPECT_EQ(wait_of_b(three, {other}), "no leader has added it yet | In the cluster: c");
+  EXPECT_TRUE(explain_wait(three, "id-b", {}, {other}).has_cluster);
+}
+
+TEST(first_servers, a_member_that_has_lost_its_log_has_bootstrapped) {
+  messages::RaftStatus raft;
+  EXPECT_FALSE(has_bootstrapped(raft));
+  raft.set_refilling(true);
+  EXPECT_TRUE(has_bootstrapped(raft));
 }
 
 messages::Member with_snapshot(messages::Member server) {
@@ -116,7 +155,7 @@ TEST(first_servers, wait_for_one_that_elects_itself) {
   auto alone = some_server("b", 2, 0);
   (*alone.mutable_tags())["bootstrap"] = "1";
   const auto list = list_of({some_server("a", 1), alone, some_server("c", 3), some_server("d", 4)});
-  EXPECT_NE(std::get<wait_for_others>(next_step(list, "id-a")).reason, "");
+  EXPECT_NE(std::get<bootstrap_wait>(next_step(list, "id-a")).reason, "");
 }
 
 TEST(first_servers, replicas_do_not_count_and_never_ask_but_stand_in_the_configuration) {
