@@ -1,8 +1,12 @@
 """How a new cluster elects its first leader."""
 
+import pathlib
+import re
+
 import pytest
 
 from support.agent import has_logged, wait_for
+from support.ports import free_port
 from support.problems import list_when
 
 
@@ -56,3 +60,59 @@ def test_a_new_server_beside_a_lost_quorum_does_not_call_the_cluster_new(agents)
     second.kill()
     list_when(first, lambda found: "recovery.md#quorum-loss" in str(found))
     wait_for_reason(start_server(agents, 3, joins=first), "no leader has added it yet")
+
+
+def start_dev(agents, name, *flags, **more):
+    """Without a data directory."""
+    agent = agents("-dev", f"-node={name}", "-data-dir=", *flags, server=False, wait=False, **more)
+    has_logged(agent, "agent running!")
+    return agent
+
+
+def gossip_address(agent):
+    return f"127.0.0.1:{agent.ports['serf_lan']}"
+
+
+def test_dev_agents_join_the_first_without_a_restart(agents):
+    first = start_dev(agents, "a")
+    assert first.put("/v1/kv/k", "v").json() is True
+    second = start_dev(agents, "b", f"-join={gossip_address(first)}")
+    client = start_dev(agents, "c", "-server=false", f"-retry-join={gossip_address(first)}")
+    wait_for_one_cluster(first, second)
+    wait_for(lambda: all(each.get("/v1/kv/k?raw").text == "v" for each in (second, client)))
+    assert "restarting" not in first.log_text()
+    assert client.get("/v1/agent/self").json()["Config"]["Server"] is False
+
+
+def test_dev_agents_that_list_each_other_elect_a_leader(agents):
+    ports = [{"dns": -1, "grpc": -1} | {name: free_port() for name in ("http", "server", "serf_lan", "serf_wan")} for _ in range(3)]
+    joins = [f"-retry-join=127.0.0.1:{each['serf_lan']}" for each in ports]
+    wait_for_one_cluster(*(start_dev(agents, f"n{each['http']}", *joins, config={"ports": each}, port=each["http"]) for each in ports))
+
+
+def test_the_younger_dev_cluster_yields_and_keeps_its_services(agents, closed_port):
+    older = start_dev(agents, "a", f"-retry-join=127.0.0.1:{closed_port}")
+    older.wait_for_leader()
+    assert older.put("/v1/kv/k", "v").json() is True
+    younger = start_dev(agents, "b")
+    node_id = younger.get("/v1/agent/self").json()["Config"]["NodeID"]
+    assert younger.put("/v1/agent/service/register", {"Name": "web"}).status == 200
+    assert older.put(f"/v1/agent/join/{gossip_address(younger)}").status == 200
+    wait_for_one_cluster(older, younger)
+    assert younger.get("/v1/kv/k?raw").text == "v"
+    wait_for(lambda: [each["ID"] for each in older.get("/v1/catalog/service/web").json()] == [node_id], what="the service")
+    environment = pathlib.Path(f"/proc/{younger.process.pid}/environ").read_text()
+    directory = pathlib.Path(re.search(r"TROUPE_DEV_DIRECTORY=\d+:([^\0]+)", environment)[1])
+    assert directory.is_dir()
+    younger.stop()
+    assert not directory.exists()
+
+
+def test_a_dev_server_yields_to_a_younger_regular_cluster(agents):
+    dev = start_dev(agents, "a")
+    dev.wait_for_leader()
+    regular = agents("-node=b")
+    assert regular.put("/v1/kv/k", "v").json() is True
+    assert dev.put(f"/v1/agent/join/{gossip_address(regular)}").status == 200
+    wait_for_one_cluster(dev, regular)
+    assert dev.get("/v1/kv/k?raw").text == "v"

@@ -9,6 +9,7 @@
 #include <caf/typed_event_based_actor.hpp>
 
 #include "actors/cluster/requests.hpp"
+#include "actors/cluster/servers/dev_clusters.hpp"
 #include "actors/cluster/servers/first_servers.hpp"
 #include "actors/cluster/servers/server_changes.hpp"
 #include "actors/runtime/errors.hpp"
@@ -22,6 +23,7 @@
 #include "messages/limits/gossip.hpp"
 #include "messages/limits/raft.hpp"
 #include "messages/network/host_port.hpp"
+#include "messages/version.hpp"
 
 namespace troupe::actors::servers {
 
@@ -42,6 +44,10 @@ constexpr auto unfit_retry_interval = std::chrono::milliseconds(1000);
 constexpr auto peer_survey_interval = std::chrono::milliseconds(250);
 // Shorter waits are part of a normal start.
 constexpr auto wait_warning_delay = std::chrono::seconds(10);
+// For a -dev server to join and find a leader, before it elects itself.
+constexpr auto dev_join_wait = std::chrono::seconds(1);
+// Many of a -dev cluster's elections fit into it.
+constexpr auto dev_quorum_timeout = std::chrono::seconds(3);
 
 // A server responds on its own connection. While it catches up, its configuration may lack the
 // sender or have a former address, and after a recovery on new hosts gossip may not know it either.
@@ -119,8 +125,12 @@ class server_keeper_state {
     report_wait(raft);
     if (!has_bootstrapped(raft))
       survey_peers();
+    else if (needs_.yield)
+      yield_if_outranked(raft);
     if (leads_ && raft.is_leader())
       return change_servers(raft);
+    if (needs_.elects_itself_later && !has_bootstrapped(raft))
+      return elect_itself_if_due();
     if (!has_begun)
       return begin_a_datacenter();
     looked();
@@ -192,6 +202,45 @@ class server_keeper_state {
   void on_peer_surveyed() {
     if (--surveyed_missing_ == 0)
       peers_ = std::exchange(surveyed_, {});
+  }
+
+  // -- -dev servers --------------------------------------------------------------
+
+  void yield_if_outranked(const m::RaftStatus& raft) {
+    const auto now = self_->clock().now();
+    const bool has_leader = !raft.leader_id().empty();
+    quorum_lost_at_ = has_leader ? caf::actor_clock::time_point::max()
+                                 : std::min(quorum_lost_at_, now + dev_quorum_timeout);
+    const auto is_outsider = [&raft](const auto& each) {
+      return each.second.is_alive && std::ranges::count(raft.configuration().servers(), each.first,
+                                                        &m::RaftServer::id) == 0;
+    };
+    if (has_leader && std::ranges::none_of(members_.by_id(), is_outsider))
+      return peers_.clear();
+    if (const auto* leader = leader_to_yield_to(members_, raft, now >= quorum_lost_at_, peers_)) {
+      log::warn("raft: restarting without this -dev cluster's data, to join the cluster of {}",
+                leader->node);
+      needs_.yield(m::host_port(leader->address, leader->gossip_port));
+    }
+    interval_ = interval_at_first;
+    survey_peers();
+  }
+
+  void elect_itself_if_due() {
+    const auto now = self_->clock().now();
+    if (!may_elect_itself(needs_.self, peers_))
+      other_leader_at_ = now;
+    const auto own = members_.by_id().find(needs_.self);
+    if (own == members_.by_id().end() ||
+        now < std::max(members_changed_at_, other_leader_at_) + dev_join_wait)
+      return looked();
+    m::BootstrapRaft request;
+    request.set_from(needs_.self);
+    *request.mutable_configuration()->add_servers() = own->second.as_raft_server();
+    request.mutable_configuration()->set_feature_level(m::log_vocabulary);
+    self_->request(needs_.raft_peer, promise_timeout, std::move(request))
+        .then([this](const m::RaftServersChanged&) { looked(); },
+              [this](const caf::error&) { looked(); });
   }
 
   // -- a fresh datacenter --------------------------------------------------------
@@ -418,6 +467,8 @@ class server_keeper_state {
   std::vector<peer_status> surveyed_;  // of the one under way
   std::size_t surveyed_missing_ = 0;
   caf::actor_clock::time_point next_survey_;
+  caf::actor_clock::time_point other_leader_at_;
+  caf::actor_clock::time_point quorum_lost_at_ = caf::actor_clock::time_point::max();
   std::string told_of_raft_;
 };
 

@@ -31,6 +31,9 @@ struct server_keeper_needs {
   std::function<void()> import_snapshot = {};
   // The keeper writes it. It holds null once this server has belonged to a cluster.
   std::shared_ptr<latest<bootstrap_wait>> wait = {};
+  // Of a -dev server. Restarts the process without its Raft data, to join that gossip address.
+  std::function<void(const std::string& address)> yield = {};
+  bool elects_itself_later = false;  // unless it finds a cluster
 };
 
 server_keeper_actor spawn_server_keeper(caf::actor_system& system, server_keeper_needs needs);

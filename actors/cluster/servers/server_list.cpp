@@ -38,6 +38,8 @@ std::optional<server_member> read_server(const messages::Member& member,
   server.snapshot = tag_of(member, "snapshot");
   server.feature_level = number_in_tag(member, messages::feature_level_tag).value_or(0);
   server.version = tag_of(member, messages::troupe_version_tag);
+  server.dev = tag_of(member, dev_tag) == "1";
+  server.gossip_port = static_cast<std::uint16_t>(member.port());
   server.non_voter = tag_of(member, "read_replica") == "1" || tag_of(member, "nonvoter") == "1";
   server.runs_consul = messages::runs_consul(member);
   return server;

@@ -17,6 +17,8 @@
 
 namespace troupe::actors::servers {
 
+inline constexpr auto dev_tag = "troupe_dev";
+
 // A member that is a server, read off its tags.
 struct server_member {
   std::string id;  // the node's UUID
@@ -31,6 +33,8 @@ struct server_member {
   std::string snapshot = {};   // the digest of its -bootstrap-snapshot
   unsigned feature_level = 0;  // 0: a version before 0.12.0
   std::string version = {};    // troupe's; empty before 0.12.0
+  bool dev = false;            // started with -dev, since 0.14.0
+  std::uint16_t gossip_port = 0;
 
   messages::RaftServer as_raft_server() const;
 };

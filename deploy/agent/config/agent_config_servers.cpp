@@ -12,6 +12,8 @@ using messages::result;
 
 result<void> take_bootstrap(agent_config& to) {
   const auto expect = to.bootstrap_expect;
+  if (!to.server && !to.source.has_bootstrap())  // the default of -dev is for a server
+    to.bootstrap = false;
   if (expect > 0 && to.dev)
     return failure{errc::bad_request, "'bootstrap_expect > 0' not allowed in dev mode"};
   if (expect > 0 && to.bootstrap)

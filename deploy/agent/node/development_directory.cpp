@@ -4,6 +4,9 @@
 #include <cstdlib>
 #include <cstring>
 #include <string>
+#include <string_view>
+
+#include <unistd.h>
 
 namespace troupe::agent {
 
@@ -24,6 +27,22 @@ messages::result<std::unique_ptr<development_directory>> development_directory::
   return messages::failure{messages::errc::io,
                            std::string("failed to create a temporary directory in ") + fallback +
                                ": " + std::strerror(error) + "; set TMPDIR"};
+}
+
+messages::result<std::unique_ptr<development_directory>> development_directory::make_or_resume() {
+  constexpr auto variable = "TROUPE_DEV_DIRECTORY";
+  // restart_process() keeps the PID. A child process inherits the variable, but has another.
+  const auto owner = std::to_string(::getpid()) + ":";
+  if (const char* const value = std::getenv(variable);
+      value != nullptr && std::string_view(value).starts_with(owner)) {
+    if (const fs::path path = value + owner.size();
+        path.filename().string().starts_with("troupe-dev-"))
+      return std::unique_ptr<development_directory>(new development_directory(path));
+  }
+  auto made = make(true);
+  if (made)
+    ::setenv(variable, (owner + (*made)->path().string()).c_str(), 1);
+  return made;
 }
 
 development_directory::~development_directory() {

@@ -13,6 +13,8 @@ namespace troupe::agent {
 class development_directory {
  public:
   static messages::result<std::unique_ptr<development_directory>> make(bool in_memory);
+  // In memory, and the same one again after restart_process().
+  static messages::result<std::unique_ptr<development_directory>> make_or_resume();
   ~development_directory();
   development_directory(const development_directory&) = delete;
   development_directory& operator=(const development_directory&) = delete;

@@ -147,6 +147,11 @@ result<void> node::parts::start(callbacks tell) {
     return opened;
   if (auto opened = api.start_dns(); !opened)
     return opened;
+  if (!data.yielded_to.empty()) {
+    auto join = actors::as_this_node<messages::JoinPool>();
+    join.add_addresses(data.yielded_to);
+    caf::anon_send(members.gossip->lan(), std::move(join));
+  }
   members.gossip->join(config, tell.on_joined,
                        [give_up = std::move(tell.on_give_up)](const std::string& why) {
                          actors::log::error("{}", why);

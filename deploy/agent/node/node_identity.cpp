@@ -7,6 +7,7 @@
 #include <sys/utsname.h>
 #include <unistd.h>
 
+#include "actors/cluster/servers/server_list.hpp"
 #include "deploy/agent/config/agent_config_peering.hpp"
 #include "deploy/agent/config/debug_config.hpp"
 #include "deploy/agent/node/seen_state_files.hpp"
@@ -128,6 +129,10 @@ messages::Node catalog_node(const agent_config& config, const std::string& id) {
   return node;
 }
 
+bool may_yield(const agent_config& config) {
+  return config.dev && config.server && config.source.bootstrap_snapshot().path().empty();
+}
+
 messages::Member lan_member(const agent_config& config, const std::string& id) {
   messages::Member member;
   member.set_name(config.node_name);
@@ -170,6 +175,8 @@ messages::Member lan_member(const agent_config& config, const std::string& id) {
     tags["bootstrap"] = "1";
   else if (config.bootstrap_expect > 0)
     tags["expect"] = std::to_string(config.bootstrap_expect);
+  if (may_yield(config))
+    tags[actors::servers::dev_tag] = "1";
   if (!config.snapshot_digest.empty())
     tags["snapshot"] = config.snapshot_digest;
   member.set_protocol_min(1);
@@ -186,7 +193,8 @@ messages::Member wan_member(const agent_config& config, const std::string& id) {
   member.set_name(fmt::format("{}.{}", config.node_name, config.datacenter));
   member.set_addr(config.advertise_addr_wan);
   member.set_port(config.ports.serf_wan);
-  for (const char* lan_only : {"snapshot", "wan_join_port", messages::troupe_version_tag})
+  for (const char* lan_only :
+       {"snapshot", "wan_join_port", messages::troupe_version_tag, actors::servers::dev_tag})
     member.mutable_tags()->erase(lan_only);
   if (config.dev)  // Consul's -dev elects itself without this setting
     member.mutable_tags()->erase("bootstrap");

@@ -104,6 +104,7 @@ struct node_data {
   std::uint64_t last_write_ms = 0;         // the same, in Unix time
   bool is_new_server = false;
   std::shared_ptr<copy_check> copies = {};  // of a server with a data directory
+  std::string yielded_to = {};              // the gossip address given to yield() before this start
 
   messages::result<void> open_data(const node_security& security);
   messages::result<void> open_state(const node_security& security);
@@ -112,6 +113,11 @@ struct node_data {
   void give_cluster(actors::raft::raft_group_needs& needs) const;
   // Restarts without the data, as a server of `successor` or else of the same history.
   void refetch(const std::string& reason, std::optional<messages::history_id> successor) const;
+  // Restarts a -dev server as a new one that joins `address`. It keeps its ID and its services.
+  void yield(const std::string& address) const;
+  messages::result<void> finish_yield();
+  // Whether a -dev server looks for a cluster before it elects itself.
+  bool defers_bootstrap() const;
   std::string gossip_address() const;
   // Whether policies, roles and tokens for all datacenters are written in this one.
   bool is_primary() const { return config.primary_datacenter == config.datacenter; }

@@ -227,6 +227,9 @@ result<void> rpc_actors::start_links() {
   wishes.find_server = view.raft_peer_finder();
   wishes.import_snapshot = snapshot_importer(*data.directory, config);
   wishes.wait = view.bootstrap_wait;
+  if (may_yield(config))
+    wishes.yield = [this](const std::string& address) { data.yield(address); };
+  wishes.elects_itself_later = data.defers_bootstrap();
   host.own(actors::servers::spawn_server_keeper(*host.system, std::move(wishes)));
   return {};
 }

@@ -62,7 +62,8 @@ result<void> membership::start_gossip() {
 result<void> agent_actors::start_registry() {
   actors::local_registry_settings settings_of_it;
   settings_of_it.node = catalog_node(config, data.id);
-  settings_of_it.data_dir = config.data_dir;
+  // A -dev server restarts to join another cluster.
+  settings_of_it.data_dir = may_yield(config) ? data.directory->path().string() : config.data_dir;
   settings_of_it.check_update_interval = config.check_update_interval;
   settings_of_it.awaits_listeners = true;
   settings_of_it.random_seed = actors::random_seed();

@@ -35,6 +35,8 @@ using messages::result;
 
 namespace {
 
+constexpr auto yield_marker = "yield-requested";
+
 void store_identity(const storage::data_directory& directory,
                     const storage::cluster_identity& identity) {
   const auto saved = storage::process_disk_reserve().retry_while_full(
@@ -77,7 +79,8 @@ std::uint64_t last_entry_time(const storage::log_view& log) {
 result<void> node_data::open_data(const node_security& security) {
   fs::path path = config.data_dir;
   if (config.data_dir.empty()) {
-    auto made = development_directory::make(config.dev);
+    auto made =
+        config.dev ? development_directory::make_or_resume() : development_directory::make(false);
     if (!made)
       return made.error();
     temporary = std::move(*made);
@@ -116,6 +119,8 @@ result<void> node_data::open_state(const node_security& security) {
   const auto& snapshot = config.source.bootstrap_snapshot().path();
   if (auto fits = check_consul_state(directory->path(), snapshot); !fits)
     return fits;
+  if (auto yielded = finish_yield(); !yielded)
+    return yielded;
   auto opened = open_or_import(*directory, config, id);
   if (!opened)
     return opened.error();
@@ -155,7 +160,7 @@ result<void> node_data::open_state(const node_security& security) {
 void node_data::give_cluster(actors::raft::raft_group_needs& needs) const {
   needs.identity = cluster;
   // With an ID from its first message on, no server of another cluster mistakes it for a peer.
-  if (is_new_server && config.bootstrap)
+  if (is_new_server && config.bootstrap && !defers_bootstrap())
     needs.identity.id = actors::random_seed() | 1U;
   else if (storage.log->view().last_index().value == 0)
     needs.options.configuration.Clear();
@@ -176,6 +181,38 @@ void node_data::refetch(const std::string& reason,
                                 .generation = static_cast<std::uint32_t>(successor->generation),
                                 .has_other_voters = true});
   restart_process();
+}
+
+void node_data::yield(const std::string& address) const {
+  if (const auto written = storage::write_durably(directory->path() / yield_marker, address);
+      !written)
+    actors::fatal("failed to join another cluster: " +
+                  storage::remedy_while_running(written.error()));
+  restart_process();
+}
+
+// The marker goes last, so that a crash in between repeats the whole step.
+result<void> node_data::finish_yield() {
+  if (!may_yield(config))
+    return {};
+  const auto& at = *directory;
+  const auto address = storage::read_if_present(at.path() / yield_marker);
+  if (!address)
+    return address.error();
+  if (address->empty())
+    return {};
+  yielded_to = *address;
+  const auto kept = storage::set_aside(
+      at,
+      {at.state_marker(), at.state(), at.snapshots(), at.log(), at.cluster_identity(),
+       at.path() / "seen-state", at.path() / "seen-state.newer", at.path() / yield_marker},
+      "this -dev server has joined the cluster of " + yielded_to);
+  return kept ? result<void>() : kept.error();
+}
+
+bool node_data::defers_bootstrap() const {
+  const bool joins = !config.retry_join.empty() && !config.source.has_bootstrap();
+  return may_yield(config) && config.bootstrap && (joins || !yielded_to.empty());
 }
 
 }  // namespace troupe::agent

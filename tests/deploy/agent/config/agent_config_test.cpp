@@ -152,6 +152,14 @@ TEST_F(agent_config_test, has_a_developers_defaults_with_dev) {
   EXPECT_EQ(other->log_level, "info");
 }
 
+TEST_F(agent_config_test, dev_runs_a_client_too) {
+  const auto parsed = parse_agent_command_line({"-dev", "-server=false"});
+  ASSERT_TRUE(parsed.has_value()) << parsed.error().detail;
+  EXPECT_FALSE(parsed->server);
+  EXPECT_FALSE(parsed->bootstrap);
+  EXPECT_FALSE(parse_agent_command_line({"-dev", "-server=false", "-bootstrap"}).has_value());
+}
+
 TEST_F(agent_config_test, never_ignores_what_protects) {
   EXPECT_EQ(error({"-hcl", "acl { default_policy = \"x\" }"}),
             "acl.default_policy: \"x\" must be allow or deny");
