@@ -1,11 +1,15 @@
 """Nodes with an IPv4 and an IPv6 address, on the LAN and the WAN."""
 
 import json
+import pathlib
+import re
+import socket
 import subprocess
+import urllib.request
 
 import pytest
 
-from support.agent import BINARY, wait_for
+from support.agent import BINARY, has_logged, wait_for
 from support.dns import AAAA, NOERROR, A, resolve
 from support.ports import free_port
 
@@ -67,3 +71,34 @@ def test_the_address_of_a_family_is_dialed_only_if_it_can_reach_the_listener(tmp
     done = subprocess.run([BINARY, "validate", "-show-settings", tmp_path], capture_output=True, text=True, check=True)
     assert json.loads(done.stdout)[key]["Value"] == (address if is_dialed else config.get("advertise_addr", bind))
     assert (f"Set {key} to choose" in done.stderr) == is_dialed
+
+
+def ipv6_listeners(agent, protocol):
+    """The addresses by port, as the kernel prints them."""
+    rows = [line.split() for line in pathlib.Path(f"/proc/{agent.process.pid}/net/{protocol}6").read_text().splitlines()[1:]]
+    return {(int(row[1][-4:], 16), row[1][:-5]) for row in rows if row[3] in ("0A", "07")}
+
+
+def test_the_ipv4_wildcard_gains_the_ipv6_loopback_and_no_more(agents):
+    dns, grpc = free_port(), free_port()
+    agent = agents("-client=0.0.0.0", f"-dns-port={dns}", f"-grpc-port={grpc}")
+    has_logged(agent, "agent running!")
+    for protocol, port in (("tcp", agent.port), ("tcp", grpc), ("tcp", dns), ("udp", dns)):
+        assert [address for at, address in ipv6_listeners(agent, protocol) if at == port] == ["00000000000000000000000001000000"]
+    with urllib.request.urlopen(f"http://[::1]:{agent.port}/v1/status/leader", timeout=30) as response:
+        assert "127.0.0.1" in json.load(response)
+
+
+def test_the_ipv6_loopback_is_optional(agents):
+    port, dns = free_port(), free_port()
+    with socket.create_server(("::1", port), family=socket.AF_INET6):
+        agent = agents("-client=0.0.0.0", f"-dns-port={dns}", config={"addresses": {"dns": "0.0.0.0 ::"}}, port=port)
+        has_logged(agent, "agent running!")
+    assert re.findall(r"(\S+): serving IPv4 only", agent.log_text()) == ["ports.http"]
+
+
+def test_the_ipv6_loopback_takes_no_write_access_from_localhost(agents):
+    agent = agents("-client=0.0.0.0", "-allow-write-http-from=127.0.0.0/8")
+    has_logged(agent, "agent running!")
+    with socket.create_connection(("127.0.0.1", agent.port)), pytest.raises(ConnectionRefusedError):
+        socket.create_connection(("::1", agent.port))

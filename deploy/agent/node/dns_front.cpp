@@ -7,6 +7,7 @@
 #include "actors/runtime/outside.hpp"
 #include "deploy/agent/node/dns_resolvers.hpp"
 #include "deploy/agent/node/dns_settings.hpp"
+#include "deploy/agent/node/own_addresses.hpp"
 #include "gateway/dns/dns_actor.hpp"
 #include "gateway/dns/dns_server.hpp"
 #include "gateway/dns/stale_fallback.hpp"
@@ -117,16 +118,25 @@ result<std::unique_ptr<dns_front>> dns_front::open(caf::actor_system& system,
   }
   front->parts_->server = std::make_unique<dns::dns_server>(std::move(lanes));
   auto& server = *front->parts_->server;
+  const auto listen = [&](const std::string& address) {
+    return server.listen(address, static_cast<std::uint16_t>(config.ports.dns));
+  };
+  const auto listen_tls = [&](const std::string& address) {
+    return server.listen_sealed(address, static_cast<std::uint16_t>(config.ports.dns_tls),
+                                actors::net::accept_tls(needs.tls));
+  };
   for (const auto& address : config.addresses.dns) {
     messages::result<void> listening;
     if (config.ports.dns >= 0)
-      listening = server.listen(address, static_cast<std::uint16_t>(config.ports.dns));
+      listening = listen(address);
     if (listening && is_sealed)
-      listening = server.listen_sealed(address, static_cast<std::uint16_t>(config.ports.dns_tls),
-                                       actors::net::accept_tls(needs.tls));
+      listening = listen_tls(address);
     if (!listening)
       return listening.error();
   }
+  add_ipv6_loopback(config, "dns", listen);
+  if (is_sealed)
+    add_ipv6_loopback(config, "dns_tls", listen_tls);
   for (const auto& resolver : actors)
     needs.resolvers->add(resolver);
   return front;

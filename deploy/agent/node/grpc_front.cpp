@@ -7,6 +7,7 @@
 #include "deploy/agent/config/agent_config_peering.hpp"
 #include "deploy/agent/node/dns_settings.hpp"
 #include "deploy/agent/node/node_parts.hpp"
+#include "deploy/agent/node/own_addresses.hpp"
 #include "gateway/dns/dns_actor.hpp"
 #include "gateway/grpc/server.hpp"
 #include "gateway/grpc/services/services.hpp"
@@ -17,23 +18,27 @@ namespace troupe::agent {
 namespace {
 
 struct grpc_port {
-  std::string key;
+  std::string name;  // in `ports`
   const std::vector<std::string>& addresses;
   std::int32_t& number;
   actors::net::stream_maker make_stream;
   actors::net::socket_claim claim = nullptr;
 };
 
-void bind_port(gateway::grpc::server& server, const grpc_port& port) {
+void bind_port(gateway::grpc::server& server, const agent_config& config, const grpc_port& port) {
   if (port.number <= 0 || port.addresses.empty()) {
     port.number = -1;
     return;
   }
-  const auto bound = server.listen(port.addresses, static_cast<std::uint16_t>(port.number),
-                                   port.make_stream, port.claim);
+  const auto listen = [&](const std::vector<std::string>& addresses) {
+    return server.listen(addresses, static_cast<std::uint16_t>(port.number), port.make_stream,
+                         port.claim);
+  };
+  const auto bound = listen(port.addresses);
   if (bound)
-    return;
-  actors::log::warn("agent: {}: not listening: {}", port.key, bound.error().detail);
+    return add_ipv6_loopback(config, port.name,
+                             [&](const std::string& at) { return listen({at}); });
+  actors::log::warn("agent: ports.{}: not listening: {}", port.name, bound.error().detail);
   port.number = -1;
 }
 
@@ -79,9 +84,9 @@ void api_listeners::open_grpc() {
   if (!has_grpc_certificate(config))  // peers have no use for a socket file
     std::erase_if(config.addresses.grpc_tls,
                   [](const auto& at) { return at.starts_with("unix://"); });
-  bind_port(*grpc, {"ports.grpc", config.addresses.grpc, config.ports.grpc,
-                    actors::net::make_plain_stream});
-  grpc_port secure{"ports.grpc_tls", config.addresses.grpc_tls, config.ports.grpc_tls,
+  bind_port(*grpc, config,
+            {"grpc", config.addresses.grpc, config.ports.grpc, actors::net::make_plain_stream});
+  grpc_port secure{"grpc_tls", config.addresses.grpc_tls, config.ports.grpc_tls,
                    actors::net::accept_tls(security.tls.grpc)};
   if (config.server && config.peering.enabled) {
     server.peering_claim = std::make_shared<actors::net::socket_claim>();
@@ -91,7 +96,7 @@ void api_listeners::open_grpc() {
     if (!has_grpc_certificate(config))
       secure.make_stream = refuse_without_certificate;
   }
-  bind_port(*grpc, secure);
+  bind_port(*grpc, config, secure);
 }
 
 // After the configured services are registered, so that their proxies are found.

@@ -10,6 +10,7 @@
 
 #include "deploy/agent/config/agent_config_ui.hpp"
 #include "deploy/agent/logging/audit_sinks.hpp"
+#include "deploy/agent/node/own_addresses.hpp"
 #include "gateway/http/audit/auditor.hpp"
 #include "gateway/http/gateway.hpp"
 #include "gateway/http/own_request.hpp"
@@ -114,12 +115,19 @@ struct http_front::parts {
       if (!done)
         return done;
     }
+    add_ipv6_loopback(config, "http", [&](const std::string& address) {
+      return open(address, config.ports.http, actors::net::make_plain_stream);
+    });
+    if (config.ports.https <= 0 || (tls->load() == nullptr && !config.enrollment.wanted))
+      return {};
+    const auto open_https = [&](const std::string& address) {
+      return open(address, config.ports.https, actors::net::accept_tls(tls));
+    };
     for (const auto& address : config.addresses.https) {
-      if (config.ports.https <= 0 || (tls->load() == nullptr && !config.enrollment.wanted))
-        break;
-      if (auto done = open(address, config.ports.https, actors::net::accept_tls(tls)); !done)
+      if (auto done = open_https(address); !done)
         return done;
     }
+    add_ipv6_loopback(config, "https", open_https);
     return {};
   }
 };

@@ -1,10 +1,14 @@
 #include "deploy/agent/node/own_addresses.hpp"
 
+#include <algorithm>
 #include <cerrno>
 
 #include <sys/socket.h>
 
 #include "actors/mesh_proxy/native_address.hpp"
+#include "actors/telemetry/log.hpp"
+#include "deploy/agent/config/address_template/local_network.hpp"
+#include "deploy/agent/config/agent_listeners.hpp"
 #include "storage/data_dir/owned_descriptor.hpp"
 
 namespace troupe::agent {
@@ -30,6 +34,29 @@ std::vector<actors::port_claim> listener_claims_of(const agent_config& config) {
     add({config.bind_addr}, config.ports.server);
   }
   return claims;
+}
+
+void add_ipv6_loopback(const agent_config& config, std::string_view name,
+                       const std::function<messages::result<void>(const std::string&)>& listen) {
+  const std::string loopback = "::1";
+  const auto all = planned_listeners(config);
+  const auto own = std::ranges::find_if(all, [&](const planned_listener& one) {
+    return one.name == name && one.address == "0.0.0.0" && one.port > 0;
+  });
+  if (own == all.end() || std::ranges::any_of(all, [&](const planned_listener& one) {
+        return one.port == own->port && (one.address == loopback || one.address == "::");
+      }))
+    return;
+  // A client that falls back to 127.0.0.1 would connect to ::1 instead, and lose its write access.
+  if (const auto& writers = config.http_config.allow_write_http_from;
+      !name.starts_with("dns") && writers.allows("127.0.0.1") && !writers.allows(loopback))
+    return;
+  const auto listening = listen(loopback);
+  if (!listening &&
+      std::ranges::any_of(address_template::read_local_network().addresses, [&](const auto& one) {
+        return address_template::address_text(one.ip) == loopback;
+      }))
+    actors::log::warn("agent: ports.{}: serving IPv4 only: {}", name, listening.error().detail);
 }
 
 bool may_be_local_address(const std::string& host) {
