@@ -54,3 +54,17 @@ def test_a_disk_is_slow_by_its_recent_writes(nodes):
     wait_for(lambda: server.put("/v1/kv/a", 1) and "more than 250 ms" in server.get("/v1/status/problems").text, 60, what="the problem")
     server.slow_disk(0)
     all_clear(Api(server, 10))
+
+
+def test_an_address_that_has_left_its_interface(start_datacenter):
+    [server] = start_datacenter(servers=1, clients=0, is_sealed=False, acl={"enabled": False}).nodes
+    server.kill()
+    server.configure(advertise_addr_wan="198.51.100.1")  # behind NAT, so never on an interface
+    server.start()
+    all_clear(Api(server, 10))
+    server.network.run("ip", "address", "del", f"{server.address}/24", "dev", "eth0")
+    title = f"The address {server.address} of {server.name} is no longer on an interface"
+    assert "restart the agent" in problem(Api(server, 10), "gossip", Title=title, Severity="critical")["NextStep"]
+    wait_for(lambda: title in server.log_text(), what="the warning")
+    server.network.run("ip", "address", "add", f"{server.address}/24", "dev", "eth0")
+    all_clear(Api(server, 10))

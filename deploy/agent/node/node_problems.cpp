@@ -3,6 +3,7 @@
 #include "actors/runtime/outside.hpp"
 #include "deploy/agent/node/host_conditions.hpp"
 #include "deploy/agent/node/node_parts.hpp"
+#include "deploy/agent/node/own_addresses.hpp"
 
 namespace troupe::agent {
 
@@ -19,13 +20,14 @@ void agent_actors::start_problem_monitor() {
     return found;
   };
   const auto examine =
-      [validities, node = config.node_name,
+      [validities, node = config.node_name, addresses = address_watch(config),
        data_dir = data.temporary ? std::filesystem::path() : data.directory->path(),
        damaged = data.directory->damaged(), held = std::make_shared<actors::held_conditions>()] {
         auto found = host_conditions(node, data_dir, damaged);
         std::ranges::move(actors::problems::certificate_conditions(
                               validities(), actors::problems::unix_time(actors::unix_now_ns())),
                           std::back_inserter(found));
+        std::ranges::move(addresses.conditions(), std::back_inserter(found));
         *held = actors::hold_conditions(std::move(found));
       };
   examine();

@@ -3,11 +3,13 @@
 #include <algorithm>
 #include <cerrno>
 
+#include <fmt/core.h>
 #include <sys/socket.h>
 
 #include "actors/mesh_proxy/native_address.hpp"
 #include "actors/telemetry/log.hpp"
 #include "deploy/agent/config/address_template/local_network.hpp"
+#include "deploy/agent/config/agent_addresses.hpp"
 #include "deploy/agent/config/agent_listeners.hpp"
 #include "storage/data_dir/owned_descriptor.hpp"
 
@@ -67,6 +69,36 @@ bool may_be_local_address(const std::string& host) {
       ::socket(address->storage.ss_family, SOCK_DGRAM | SOCK_CLOEXEC, 0));
   return probe.value() < 0 || ::bind(probe.value(), address->get(), address->size) == 0 ||
          errno != EADDRNOTAVAIL;
+}
+
+address_watch::address_watch(const agent_config& config) {
+  const auto add = [this](std::string_view setting, const std::string& address, bool is_for_lan) {
+    if (!is_any_ip(address) && may_be_local_address(address))
+      addresses_.try_emplace(address, own_address{setting, is_for_lan});
+  };
+  add("bind_addr", config.bind_addr, true);
+  add("advertise_addr", config.advertise_addr, true);
+  add("serf_lan", config.serf_lan, true);
+  add("advertise_addr_wan", config.advertise_addr_wan, false);
+  if (config.server && config.ports.serf_wan > 0)
+    add("serf_wan", config.serf_wan, false);
+}
+
+std::vector<actors::condition> address_watch::conditions() const {
+  std::vector<actors::condition> found;
+  for (const auto& [address, use] : addresses_) {
+    if (!may_be_local_address(address))
+      found.push_back(
+          {.kind = "gossip",
+           .subject = address,
+           .title = "The address " + address + " of {node} is no longer on an interface",
+           .cause = fmt::format("The agent has used it as {} since its start, so other agents and "
+                                "DNS responses may still point to it",
+                                use.setting),
+           .is_critical = use.is_for_lan,
+           .remedy = "address"});
+  }
+  return found;
 }
 
 }  // namespace troupe::agent

@@ -2,11 +2,13 @@
 #pragma once
 
 #include <functional>
+#include <map>
 #include <string>
 #include <string_view>
 #include <vector>
 
 #include "actors/agent/registry/port_claims.hpp"
+#include "actors/runtime/conditions.hpp"
 #include "deploy/agent/config/agent_config.hpp"
 
 namespace troupe::agent {
@@ -20,5 +22,22 @@ void add_ipv6_loopback(const agent_config& config, std::string_view name,
 
 // An actors::local_address_test. It sends no packet.
 bool may_be_local_address(const std::string& host);
+
+// Notices that an address which the agent binds or advertises has left the host's interfaces.
+class address_watch {
+ public:
+  // It ignores those that are not local now, as behind NAT.
+  explicit address_watch(const agent_config& config);
+
+  std::vector<actors::condition> conditions() const;
+
+ private:
+  struct own_address {
+    std::string_view setting;
+    bool is_for_lan;
+  };
+
+  std::map<std::string, own_address> addresses_;
+};
 
 }  // namespace troupe::agent
