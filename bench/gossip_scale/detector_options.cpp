@@ -109,8 +109,6 @@ constexpr switch_option switches[] = {
      [](swim_settings& of) -> bool& { return of.lifeguard.verifies_deaths; }},
     {"damp-refutations", "hold out members that refute repeatedly",
      [](swim_settings& of) -> bool& { return of.damping.counts_refutations; }},
-    {"damp-returns", "hold out members that return from the dead repeatedly",
-     [](swim_settings& of) -> bool& { return of.damping.counts_returns; }},
 };
 
 result<double> number_in(const number_option& option, std::string_view text) {

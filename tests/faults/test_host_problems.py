@@ -26,6 +26,32 @@ def test_gossip_over_udp(nodes):
     all_clear(Api(server, 10))
 
 
+def test_a_server_without_gossip_keeps_its_vote_while_it_responds_to_raft(start_datacenter):
+    quick = {"probe_interval": "300ms", "probe_timeout": "150ms"}
+    more = {"reconnect_timeout": "6s", "autopilot": {"server_stabilization_time": "1s"}, "gossip_lan": quick}
+    datacenter = start_datacenter(clients=0, is_sealed=False, acl={"enabled": False}, **more)
+    leader, follower = datacenter.leader(), datacenter.followers()[0]
+
+    def voters():
+        return {each["Node"] for each in leader.get("/v1/operator/raft/configuration").json()["Servers"] if each["Voter"]}
+
+    def pool_status():
+        servers = leader.get("/v1/operator/autopilot/state").json()["Servers"].values()
+        return [each["NodeStatus"] for each in servers if each["Name"] == follower.name]
+
+    drop(follower, "th dport 8301")
+    drop(follower, "th sport 8301")
+    wait_for(lambda: follower.name not in leader.get("/v1/agent/members").text, 60, 0.2, "the reaper")
+    wait_for(lambda: pool_status() == ["none"], 30, 0.2, "autopilot's next round")
+    assert follower.put("/v1/kv/key", 1, 15).text == "true"
+    assert follower.name in voters()
+
+    # As in Consul, a reaped server that is dead goes even without autopilot.
+    assert leader.put("/v1/operator/autopilot/configuration", {"CleanupDeadServers": False}).status == 200
+    follower.kill()
+    wait_for(lambda: follower.name not in voters(), 30, 0.2, "its removal")
+
+
 def test_an_unreachable_advertised_address(nodes):
     server, *_, client = nodes
     client.kill()

@@ -109,4 +109,4 @@ def test_rack_outbound_loss_and_flapping(tmp_path):
     mute = run(["simulate", "-members=32", "-lossy=1", "-lossy-inbound=0", "-lossy-outbound=1"], tmp_path)
     assert figure(mute, "times that each was declared failed") == "1.0"
     flapping = run(["simulate", "-members=32", "-flapping=1", "-duration=10m"], tmp_path)
-    assert 2 <= float(figure(flapping, "times that each was declared failed")) < 15, "damping holds it out for some of its 15 outages"
+    assert 14 <= float(figure(flapping, "times that each was declared failed")) <= 15, "it returns after each of its 15 outages"

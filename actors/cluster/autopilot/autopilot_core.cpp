@@ -63,6 +63,12 @@ bool knows_its_leader(const judged_facts& facts) {
                      [&](const auto& one) { return one.server.id() == leader; });
 }
 
+// Gossip has its own port and protocol, so it may fail where Raft works.
+bool is_alive(const server_facts& one, const std::string& leader) {
+  return one.in_pool == pool_status::alive || one.server.id() == leader ||
+         (one.raft && one.raft->leader_id() == leader);
+}
+
 template <class Value>
 void keep_only(const std::vector<server_facts>& servers, std::map<std::string, Value>& by_id) {
   std::erase_if(by_id, [&](const auto& entry) {
@@ -129,7 +135,7 @@ void autopilot_core::note_the_dead(const judged_facts& facts, time_point now) {
   keep_only(facts.servers, dead_since_);
   for (const auto& one : facts.servers) {
     const auto& id = one.server.id();
-    if (one.in_pool == pool_status::alive || id == facts.leader.leader_id())
+    if (is_alive(one, facts.leader.leader_id()))
       dead_since_.erase(id);
     else
       dead_since_.try_emplace(id, now);

@@ -52,7 +52,7 @@ class autopilot_core {
   // that stay decided with them; never below min_quorum. Those without a vote come first, then the
   // voters that have been dead the longest. None unless rules.cleanup_dead_servers, none where the
   // leader is not one of the servers. A server must have been dead for the rules' stabilization
-  // time; `now` never goes back.
+  // time, and is not dead while it responds and follows the leader. `now` never goes back.
   dead_servers cleanup(const messages::AutopilotConfiguration& rules, const judged_facts& facts,
                        time_point now);
 

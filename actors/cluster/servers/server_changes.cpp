@@ -48,11 +48,13 @@ std::optional<server_change> next_change(const RaftConfiguration& now, const ser
                                          const std::string& self,
                                          const std::set<std::string>& postponed) {
   for (const auto& server : now.servers()) {
-    const bool is_gone = members.gone().contains(server.id()) || is_replaced(server, members);
+    const auto gone = members.gone().find(server.id());
+    const bool has_successor = is_replaced(server, members);
+    const bool is_gone = has_successor || gone != members.gone().end();
     const auto member = members.by_id().find(server.id());
     const bool is_here = member != members.by_id().end() && member->second.is_alive;
     if (server.id() != self && is_gone && !is_here && !postponed.contains(server.id()))
-      return server_change{server, true};
+      return server_change{server, true, !has_successor && gone->second.has_expired};
   }
   for (const auto& [id, member] : members.by_id()) {
     const auto wanted =

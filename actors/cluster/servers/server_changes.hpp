@@ -12,6 +12,7 @@ namespace troupe::actors::servers {
 struct server_change {
   messages::RaftServer server;
   bool removes = false;
+  bool unless_it_responds = false;  // a removal that rests only on gossip's failure detector
 };
 
 // One at a time; unset: nothing. Those that left go first, so that they do not count for a majority

@@ -59,6 +59,8 @@ bool server_list::take(const MemberEvent& event) {
     }
     changed = true;
     server->is_alive = event.kind() != MemberEvent::FAILED;
+    server->has_expired =
+        event.kind() == MemberEvent::REAPED && member.status() == messages::Member::FAILED;
     if (event.kind() == MemberEvent::LEFT || event.kind() == MemberEvent::REAPED)
       take_absent(*server);
     else

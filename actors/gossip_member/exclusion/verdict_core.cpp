@@ -21,6 +21,10 @@ void verdict_core::set_member(const std::string& node, bool is_on_ring) {
   } else {
     ring_.erase(position);
     reports_.erase(position);
+    // An outage that gossip notices may be a reboot, which is no flap.
+    penalties_.erase(position);
+    if (const auto found = verdicts_.find(position); found != verdicts_.end())
+      found->second.hold = {};
   }
 }
 

@@ -13,10 +13,6 @@ namespace {
 // receives refutes more than ten times. Six a minute for long are too many.
 constexpr double refutations_limit = 18;
 constexpr double refutations_half_life_intervals = 120;
-// Half of this is three in twenty minutes, of a member that was away so long each time that it was
-// declared dead: the fourth death is one too many.
-constexpr double returns_limit = 5;
-constexpr double returns_half_life_intervals = 1200;
 
 // So many times the mean of all members is not much yet: where everybody flaps, it is the network.
 constexpr double means = 4;
@@ -42,22 +38,12 @@ void flap_damping::decay(counts& seen, time_point now) const {
   const std::chrono::duration<double> since = now - seen.at;
   const double intervals = since / std::chrono::duration<double>(probe_interval_);
   seen.refutations *= std::exp2(-intervals / refutations_half_life_intervals);
-  seen.returns *= std::exp2(-intervals / returns_half_life_intervals);
   seen.at = now;
 }
 
-void flap_damping::count(counts& seen, said what, std::uint32_t refutations, time_point now) const {
+void flap_damping::count(counts& seen, std::uint32_t refutations, time_point now) const {
   decay(seen, now);
-  if (what == said::returned)
-    ++seen.returns;
-  else
-    seen.refutations += refutations;
-}
-
-// Leaves deaths out: after some, one false accusation would otherwise fail a healthy member.
-double flap_damping::refutation_share(counts of_it, time_point now) const {
-  of_it.returns = 0;
-  return badness(of_it, now);
+  seen.refutations += refutations;
 }
 
 double flap_damping::badness(counts of_it, time_point now) const {
@@ -65,9 +51,7 @@ double flap_damping::badness(counts of_it, time_point now) const {
   auto of_all = of_all_;
   decay(of_all, now);
   const double members = std::max(1U, members_);
-  return std::max(
-      of_it.refutations / std::max(refutations_limit, means * of_all.refutations / members),
-      of_it.returns / std::max(returns_limit, means * of_all.returns / members));
+  return of_it.refutations / std::max(refutations_limit, means * of_all.refutations / members);
 }
 
 nanoseconds flap_damping::hold_of(const flaps& about) const {
@@ -80,7 +64,7 @@ bool flap_damping::is_held_out(const flaps& about, time_point now) const {
     return false;
   if (about.held_until)
     return now < *about.held_until;
-  return refutation_share(about.seen, now) >= needed_after(about.holds - 1) / 2;
+  return badness(about.seen, now) >= needed_after(about.holds - 1) / 2;
 }
 
 bool flap_damping::remembers(const flaps& about, time_point now) const {
@@ -105,9 +89,8 @@ bool flap_damping::remembers(member_number about, time_point now) const {
 }
 
 bool flap_damping::takes(const word& spoken, std::uint32_t members, time_point now) {
-  const bool returns = spoken.what == said::returned;
-  if (!(returns ? settings_.counts_returns : settings_.counts_refutations))
-    return !is_held_out(spoken.about, now);
+  if (!settings_.counts_refutations)
+    return true;
   members_ = members;
   if (flapping_.find(spoken.about) == nullptr)
     forget_old(now);
@@ -122,23 +105,20 @@ bool flap_damping::takes(const word& spoken, std::uint32_t members, time_point n
     expire_holds(known, now);
     known.counted = spoken.incarnation;
     const auto counted = std::min(spoken.refutations, refutations_at_once_max);
-    count(known.seen, spoken.what, counted, now);
-    count(of_all_, spoken.what, counted, now);
-    const auto share = returns ? badness(known.seen, now) : refutation_share(known.seen, now);
-    if (hold(known, share >= needed_after(known.holds)) && returns)
-      known.held_until = now + hold_of(known);
+    count(known.seen, counted, now);
+    count(of_all_, counted, now);
+    hold(known, counted > 0 && badness(known.seen, now) >= needed_after(known.holds));
   }
   return !is_held_out(known, now);
 }
 
-bool flap_damping::hold(flaps& about, bool is_over_limit) {
+void flap_damping::hold(flaps& about, bool is_over_limit) {
   const bool is_network = (damped_ + 1) * 3 > members_;
   if (about.is_damped || is_network || !is_over_limit)
-    return false;
+    return;
   about.is_damped = true;
   ++about.holds;
   ++damped_;
-  return true;
 }
 
 // The next hold has a lower limit, which the refutations behind this one would still exceed.
@@ -164,7 +144,7 @@ void flap_damping::on_dead(member_number about, std::uint32_t members, time_poin
   expire_holds(*known, now);
   // Others have begun to hold it out when they had counted a little more: half is enough, so that
   // all do.
-  (void)hold(*known, badness(known->seen, now) >= needed_after(known->holds) / 2);
+  hold(*known, badness(known->seen, now) >= needed_after(known->holds) / 2);
   if (known->is_damped && !known->held_until)
     known->held_until = now + hold_of(*known);
 }

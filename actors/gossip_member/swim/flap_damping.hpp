@@ -1,10 +1,9 @@
-// Members that fail and come back again and again, and how long they are held out: route flap
-// damping (RFC 2439) for members. Refutations and returns from the dead are counted, and the counts
-// decay; above a limit, and several times the pool's mean, a member's word that it is alive is not
-// taken any more until its hold has ended. Each hold is twice as long as the one before, up to
-// eight minutes, half of what that took begins it, and each probe of it that fails begins it anew.
-// So who is mended comes back, and nobody else does. All see about the same and so hold out the
-// same ones. No clock: the caller says what time it is.
+// Route flap damping (RFC 2439) for members that refute suspicions again and again. Refutations are
+// counted, and the count decays. Above a limit, and several times the pool's mean, a member's alive
+// messages are ignored until its hold has ended. Each hold is twice as long as the one before, up
+// to eight minutes, takes half as many refutations, and restarts with each failed probe. All
+// members count about the same, and so hold out the same ones. Deaths do not count, since they
+// cannot be told from restarts. No clock: the caller says what time it is.
 #pragma once
 
 #include <cstddef>
@@ -23,14 +22,11 @@ class flap_damping {
   flap_damping(const flap_damping_settings& settings, nanoseconds probe_interval)
       : settings_(settings), probe_interval_(probe_interval) {}
 
-  enum class said : std::uint8_t { refuted, returned };
-
   // A member says with this incarnation that it is alive after all.
   struct word {
     member_number about;
     incarnation_number incarnation;
-    said what = said::refuted;
-    std::uint32_t refutations = 1;  // how many it made since it was last heard
+    std::uint32_t refutations = 1;  // since it was last heard; 0: it returns from the dead
   };
   // True: believe it. The same incarnation counts once. `members`: in the pool; no more than a
   // third of them are held out, for then it is not they.
@@ -59,7 +55,6 @@ class flap_damping {
   // As of `at`.
   struct counts {
     double refutations = 0;
-    double returns = 0;
     time_point at;
   };
   struct flaps {
@@ -72,15 +67,14 @@ class flap_damping {
   };
 
   void decay(counts& seen, time_point now) const;
-  void count(counts& seen, said what, std::uint32_t refutations, time_point now) const;
+  void count(counts& seen, std::uint32_t refutations, time_point now) const;
   // 1: at the limit.
-  double refutation_share(counts of_it, time_point now) const;
   double badness(counts of_it, time_point now) const;
   nanoseconds hold_of(const flaps& about) const;
   bool is_damped(member_number about, time_point now) const;
   bool is_held_out(const flaps& about, time_point now) const;
   bool remembers(const flaps& about, time_point now) const;
-  bool hold(flaps& about, bool is_over_limit);
+  void hold(flaps& about, bool is_over_limit);
   void release(flaps& about, time_point now);
   void expire_holds(flaps& about, time_point now) const;
   void forget_old(time_point now);

@@ -396,7 +396,6 @@ class swim_core {
   std::vector<member_number> drawn_;
   std::vector<member_number> accused_;  // by this member's own probes
   flap_damping damping_;
-  time_point last_isolated_death_ = time_point::min();  // returns from earlier deaths do not count
   name_claims claims_;
   growth_pace growth_;
   join_storm storm_;

@@ -81,7 +81,7 @@ void swim_core::on_alive_about_self(const update& message, time_point now) {
   refute(message, now);
 }
 
-// Most of its own probes fail, so the deaths and returns that it sees say nothing about the others.
+// Most of its own probes fail, so what it sees says nothing about the others.
 bool swim_core::is_isolated() const {
   return 2 * health_.score() > settings_.lifeguard.health_score_max;
 }
@@ -91,17 +91,12 @@ bool swim_core::is_held_out(const update& message, const member_record& known, t
   const bool only_changed = known.is_alive() && known.identity() != message.identity;
   if (known.state() == member_state::left || only_changed)
     return false;
-  const bool was_held = damping_.is_held_out(message.about, now);
-  const bool is_excused = known.is_gone() && known.changed_at() <= last_isolated_death_;
-  if (!was_held && (is_excused || is_isolated()))
+  if (is_isolated() && !damping_.is_held_out(message.about, now))
     return false;
-  const auto what = known.state() == member_state::dead ? flap_damping::said::returned
-                                                        : flap_damping::said::refuted;
-  const auto refutations = message.incarnation.value - known.incarnation().value;
-  const bool takes = damping_.takes({message.about, message.incarnation, what, refutations},
+  const auto refutations =
+      known.is_gone() ? 0 : message.incarnation.value - known.incarnation().value;
+  const bool takes = damping_.takes({message.about, message.incarnation, refutations},
                                     table_.counts().known(), now);
-  if (!takes && !was_held && known.is_gone())
-    note(event_kind::held, message.about, known.identity(), known.identity());
   return !takes && !known.is_alive();
 }
 
@@ -282,9 +277,7 @@ void swim_core::on_dead(const update& message, time_point now) {
   suspicions_.cancel(message.about);
   tell(message, now);
   ++counters_.deaths;
-  if (is_isolated())
-    last_isolated_death_ = now;
-  else
+  if (!is_isolated())
     damping_.on_dead(message.about, table_.counts().known(), now);
   table_.put(message.about, {is_leave ? member_state::left : member_state::dead,
                              message.incarnation, known.identity(), now});

@@ -66,7 +66,7 @@ swim_settings swim_settings::paper() {
                     .settles_directly = false,
                     .calls_the_dead = false,
                     .verifies_deaths = false};
-  made.damping = {.counts_refutations = false, .counts_returns = false};
+  made.damping = {.counts_refutations = false};
   return made;
 }
 

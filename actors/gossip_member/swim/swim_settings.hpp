@@ -59,7 +59,6 @@ struct lifeguard_settings {
 // Ours (flap_damping.hpp): who flaps is held out, for what is counted here.
 struct flap_damping_settings {
   bool counts_refutations = true;
-  bool counts_returns = true;
 };
 
 struct swim_settings {

@@ -272,24 +272,21 @@ TEST(deaf_member, is_out_for_good_while_it_is_and_back_when_it_is_mended) {
   EXPECT_EQ(healthy_lost, 0U);
 }
 
-TEST(crashed_member, that_is_restarted_often_is_held_out_for_a_minute_or_two) {
-  gossip_world world{pool_of(50, swim_settings::lan(), 8)};
-  const auto crash_and_come_back = [&] {
-    world.crash({7});
-    world.run_for(25s);  // noticed, and not yet forgotten
-    world.restart({7});
-    world.join({7}, {0});
-  };
-  for (int time = 1; time <= 3; ++time) {
-    crash_and_come_back();
-    world.run_for(20s);
-    EXPECT_EQ(wrong_beliefs(world), 0U) << "time " << time;
+TEST(crashed_member, that_is_restarted_often_is_taken_back_at_once) {
+  for (const std::uint32_t members : {6U, 50U}) {
+    // Before it is suspected, while it is, once it is dead, and once it is forgotten.
+    for (const auto outage : {1s, 4s, 10s, 25s, 90s}) {
+      gossip_world world{pool_of(members, swim_settings::lan(), 8)};
+      for (int time = 1; time <= 8; ++time) {
+        world.crash({5});
+        world.run_for(outage);
+        world.restart({5});
+        world.join({5}, {0});
+        world.run_for(20s);
+        EXPECT_EQ(wrong_beliefs(world), 0U) << members << ", " << outage.count() << " s, " << time;
+      }
+    }
   }
-  crash_and_come_back();
-  world.run_for(20s);
-  EXPECT_GT(wrong_beliefs(world), 0U);
-  world.run_for(4min);
-  EXPECT_EQ(wrong_beliefs(world), 0U);
 }
 
 TEST(one_way_link, is_gone_around_by_indirect_pings) {
@@ -352,13 +349,19 @@ TEST(healed_partition, fails_no_member_that_has_recovered_from_flapping) {
   int divided = 0;
   for (std::uint64_t seed = 0; seed < 40; ++seed) {
     gossip_world world{pool_of(6, swim_settings::lan(), seed)};
-    for (int flap = 0; flap < 4; ++flap) {
-      world.run_for(8s);
-      partition(world, flapper, flapper + 1, 12s);
-    }
+    world.network().set_member_loss({flapper}, 0.8, 0);
+    bool is_held = false;
+    world.observe([&](const observation& what) {
+      is_held |= what.event.kind == event_kind::held && what.observer.value == 1;
+    });
+    while (!is_held && world.elapsed() < 20min)
+      world.run_for(1s);
+    world.network().set_member_loss({flapper}, 0, 0);
     world.run_for(10s);
     held += world.belief({1}, {flapper}) == member_state::dead;
-    world.run_for(150s);
+    world.run_for(120s);
+    world.join({flapper}, {1});  // serf's reconnect
+    world.run_for(30s);
     ASSERT_EQ(wrong_beliefs(world), 0U) << seed;
 
     bool is_harmful = false;

@@ -199,6 +199,29 @@ TEST_F(autopilot, a_dead_server_goes_after_the_stabilization_time) {
   EXPECT_EQ(cleanup(11s).failed_nodes, names{"node-c"});
 }
 
+TEST_F(autopilot, one_that_follows_the_leader_stays_whatever_the_pool_says) {
+  for (const auto status : {pool_status::failed, pool_status::none}) {
+    const auto removals = [this](std::chrono::nanoseconds at) {
+      const auto gone = cleanup(at);
+      return gone.failed_nodes.size() + gone.unknown_ids.size();
+    };
+    core_.forget();
+    at(2) = voter("c");
+    at(2).in_pool = status;
+    raft_at(2).set_leader_id("a");
+    EXPECT_EQ(removals(0s) + removals(1h), 0U);
+    at(2).raft.reset();
+    EXPECT_EQ(removals(2h), 0U) << "its time starts when it stops responding";
+    EXPECT_EQ(removals(2h + 10s), 1U);
+  }
+}
+
+TEST_F(autopilot, a_failed_one_that_follows_another_leader_goes) {
+  at(2).in_pool = pool_status::failed;
+  raft_at(2).set_leader_id("x");
+  EXPECT_EQ(cleanup_at_last().failed_nodes, names{"node-c"});
+}
+
 TEST_F(autopilot, one_that_came_back_has_its_time_anew) {
   at(2).in_pool = pool_status::failed;
   (void)cleanup(0s);

@@ -66,6 +66,19 @@ TEST_F(server_changes, removes_one_that_left_and_never_one_that_failed) {
   EXPECT_EQ(next()->server.id(), "id-b");
 }
 
+TEST_F(server_changes, removes_a_reaped_one_only_if_it_is_silent_has_left_or_is_replaced) {
+  auto member = some_server("b", 2);
+  for (const auto status : {messages::Member::LEFT, messages::Member::FAILED}) {
+    member.set_status(status);
+    members_.take(event(MemberEvent::REAPED, {member}));
+    EXPECT_TRUE(next().value().removes);
+    EXPECT_EQ(next().value().unless_it_responds, status == messages::Member::FAILED);
+  }
+  members_.take(event(MemberEvent::JOINED, {some_server("d", 2)}));
+  EXPECT_EQ(next().value().server.id(), "id-b");
+  EXPECT_FALSE(next().value().unless_it_responds);
+}
+
 TEST_F(server_changes, removes_one_that_returned_as_a_client) {
   auto client = some_server("b", 2);
   (*client.mutable_tags())["role"] = "node";

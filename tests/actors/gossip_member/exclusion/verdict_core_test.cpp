@@ -121,6 +121,17 @@ TEST_F(verdicts, hold_a_flapping_node_longer_each_time_and_then_forget) {
   flap(0s);
 }
 
+TEST_F(verdicts, do_not_hold_a_node_that_gossip_has_seen_fail_and_return) {
+  for (int reboot = 0; reboot < 4; ++reboot) {
+    report({4, 5, 6, 7, 8, 9}, {10});
+    EXPECT_EQ(after(500ms), numbers{10});
+    core_.set_member(names_[10], false);
+    core_.set_member(names_[10], true);
+    report({4, 5, 6, 7, 8, 9}, {});
+    EXPECT_EQ(after(25ms), numbers{}) << reboot;
+  }
+}
+
 TEST_F(verdicts, of_the_previous_leader_end_once_most_observers_have_withdrawn) {
   core_.adopt(names_[10], now_);
   report({4, 5, 6}, {});

@@ -9,10 +9,8 @@
 namespace troupe::actors::gossip::swim::flap_damping_cases {
 namespace {
 
-using said = flap_damping::said;
-
 constexpr member_number flapper{1};
-constexpr flap_damping_settings all_counts{.counts_refutations = true, .counts_returns = true};
+constexpr flap_damping_settings all_counts{.counts_refutations = true};
 
 // Refutes once each `pause`, until it is not believed; how often it was.
 int refutations_believed(flap_damping& damping, nanoseconds pause, int most, time_point& now,
@@ -20,7 +18,7 @@ int refutations_believed(flap_damping& damping, nanoseconds pause, int most, tim
   for (int i = 1; i <= most; ++i) {
     now += pause;
     const incarnation_number next{static_cast<std::uint32_t>(now.time_since_epoch() / 1ms)};
-    if (!damping.takes({flapper, next, said::refuted, 1}, members, now))
+    if (!damping.takes({flapper, next, 1}, members, now))
       return i - 1;
   }
   return most;
@@ -39,27 +37,28 @@ TEST(flap_damping, counts_an_incarnation_once) {
   const time_point now = time_point{} + 1h;
   flap_damping damping{all_counts, 1s};
   for (int i = 0; i < 100; ++i)
-    EXPECT_TRUE(damping.takes({flapper, {7}, said::refuted, 1}, 100, now));
+    EXPECT_TRUE(damping.takes({flapper, {7}, 1}, 100, now));
 }
 
 TEST(flap_damping, takes_a_leap_of_incarnations_for_little) {
   const time_point now = time_point{} + 1h;
   flap_damping damping{all_counts, 1s};
-  EXPECT_TRUE(damping.takes({flapper, {4'000'000'000}, said::refuted, 4'000'000'000}, 100, now));
+  EXPECT_TRUE(damping.takes({flapper, {4'000'000'000}, 4'000'000'000}, 100, now));
 }
 
-TEST(flap_damping, holds_out_who_dies_for_the_fourth_time_in_a_while) {
+TEST(flap_damping, takes_every_return_from_the_dead_except_during_a_hold) {
   time_point now = time_point{} + 1h;
   flap_damping damping{all_counts, 1s};
-  for (std::uint32_t time = 1; time <= 3; ++time, now += 60s) {
+  for (std::uint32_t time = 1; time <= 100; ++time, now += 10s) {
     damping.on_dead(flapper, 100, now);
-    EXPECT_TRUE(damping.takes({flapper, {time}, said::returned, 1}, 100, now));
+    EXPECT_TRUE(damping.takes({flapper, {time}, 0}, 100, now));
   }
+  EXPECT_NEAR(refutations_believed(damping, 3s, 100, now), 18, 4);
   damping.on_dead(flapper, 100, now);
-  EXPECT_FALSE(damping.takes({flapper, {4}, said::returned, 1}, 100, now));
-  EXPECT_EQ(damping.heard_incarnation(flapper).value, 4U);
-  EXPECT_FALSE(damping.takes({flapper, {5}, said::returned, 1}, 100, now + 59s));
-  EXPECT_TRUE(damping.takes({flapper, {6}, said::returned, 1}, 100, now + 61s));
+  const auto last = damping.heard_incarnation(flapper).value;
+  EXPECT_FALSE(damping.takes({flapper, {last + 1}, 0}, 100, now + 59s));
+  EXPECT_EQ(damping.heard_incarnation(flapper).value, last + 1);
+  EXPECT_TRUE(damping.takes({flapper, {last + 2}, 0}, 100, now + 61s));
 }
 
 TEST(flap_damping, holds_out_whoever_is_half_as_bad_once_it_is_dead) {
@@ -77,7 +76,7 @@ TEST(flap_damping, holds_out_for_longer_each_time_and_forgets_in_the_end) {
   flap_damping damping{all_counts, 1s};
   std::uint32_t incarnation = 0;
   for (const auto hold : {60s, 120s, 240s, 480s, 480s}) {
-    while (damping.takes({flapper, {++incarnation}, said::refuted, 1}, 100, now))
+    while (damping.takes({flapper, {++incarnation}, 1}, 100, now))
       now += 1s;
     damping.on_dead(flapper, 100, now);
     EXPECT_TRUE(damping.is_held_out(flapper, now + hold - 1s));
@@ -89,37 +88,35 @@ TEST(flap_damping, holds_out_for_longer_each_time_and_forgets_in_the_end) {
 }
 
 // Flaps until it is held out, dies and returns after the hold; gives the length of the hold.
-nanoseconds serve_hold(flap_damping& damping, said what, time_point& now) {
+nanoseconds serve_hold(flap_damping& damping, time_point& now) {
   const auto next = [&] {
     return incarnation_number{damping.heard_incarnation(flapper).value + 1};
   };
-  while (damping.takes({flapper, next(), what, 1}, 100, now))
+  while (damping.takes({flapper, next(), 1}, 100, now))
     now += 1s;
   damping.on_dead(flapper, 100, now);
   const auto began = now;
   while (damping.is_held_out(flapper, now))
     now += 1s;
-  EXPECT_TRUE(damping.takes({flapper, next(), said::returned, 1}, 100, now));
+  EXPECT_TRUE(damping.takes({flapper, next(), 0}, 100, now));
   return now - began;
 }
 
 TEST(flap_damping, needs_new_refutations_for_another_hold) {
-  for (const auto what : {said::refuted, said::returned}) {
-    time_point now = time_point{} + 1h;
-    flap_damping damping{all_counts, 1s};
-    serve_hold(damping, what, now);
-    EXPECT_NEAR(refutations_believed(damping, 1s, 100, now), 9, 1);
-  }
+  time_point now = time_point{} + 1h;
+  flap_damping damping{all_counts, 1s};
+  serve_hold(damping, now);
+  EXPECT_NEAR(refutations_believed(damping, 1s, 100, now), 9, 1);
 }
 
 TEST(flap_damping, doubles_a_hold_only_after_a_recent_one) {
   time_point now = time_point{} + 1h;
   flap_damping damping{all_counts, 1s};
-  EXPECT_EQ(serve_hold(damping, said::refuted, now), 60s);
+  EXPECT_EQ(serve_hold(damping, now), 60s);
   now += 19min;
-  EXPECT_EQ(serve_hold(damping, said::refuted, now), 120s);
+  EXPECT_EQ(serve_hold(damping, now), 120s);
   now += 21min;
-  EXPECT_EQ(serve_hold(damping, said::refuted, now), 60s);
+  EXPECT_EQ(serve_hold(damping, now), 60s);
   now += 21min;
   damping.on_dead(flapper, 100, now);
   EXPECT_EQ(refutations_believed(damping, 1s, 15, now), 15);
@@ -147,7 +144,7 @@ TEST(flap_damping, holds_out_nobody_where_everybody_flaps) {
   flap_damping damping{all_counts, 1s};
   for (std::uint32_t incarnation = 1; incarnation < 200; ++incarnation, now += 3s)
     for (std::uint32_t member = 0; member < 20; ++member)
-      EXPECT_TRUE(damping.takes({{member}, {incarnation}, said::refuted, 1}, 20, now));
+      EXPECT_TRUE(damping.takes({{member}, {incarnation}, 1}, 20, now));
 }
 
 TEST(flap_damping, holds_out_a_third_of_the_pool_at_most) {
@@ -160,13 +157,13 @@ TEST(flap_damping, keeps_nothing_of_whom_it_has_forgotten) {
   time_point now = time_point{} + 1h;
   flap_damping damping{all_counts, 1s};
   for (std::uint32_t member = 0; member < 10'000; ++member, now += 1s)
-    (void)damping.takes({{member}, {1}, said::refuted, 1}, 10'000, now);
+    (void)damping.takes({{member}, {1}, 1}, 10'000, now);
   EXPECT_LT(damping.size(), 2'000U);
 }
 
 TEST(flap_damping, counts_what_its_settings_say) {
   time_point now = time_point{} + 1h;
-  flap_damping damping{{.counts_refutations = false, .counts_returns = false}, 1s};
+  flap_damping damping{{.counts_refutations = false}, 1s};
   EXPECT_EQ(refutations_believed(damping, 1s, 100, now), 100);
   EXPECT_EQ(damping.size(), 0U);
 }
@@ -236,14 +233,9 @@ void let_flap(one_core& pool, std::string_view who) {
 TEST(held_out, is_reported_once) {
   one_core pool;
   pool.meet({"a", "b", "c", "d"});
-  for (std::uint32_t time = 1; time <= 3; ++time) {
-    pool.hear_dead("a", time, "b");
-    EXPECT_THAT(pool.events(), testing::ElementsAre("failed a"));
-    pool.hear_alive("a", time + 1);
-  }
-  pool.hear_dead("a", 4, "b");
+  let_flap(pool, "a");
   EXPECT_THAT(pool.events(), testing::ElementsAre("failed a", "held a"));
-  pool.hear_alive("a", 5);
+  pool.hear_alive("a", pool.incarnation("a") + 50);
   EXPECT_THAT(pool.events(), testing::IsEmpty());
 }
 
@@ -302,8 +294,10 @@ TEST(swim_core, holds_nobody_out_while_its_own_probes_fail) {
   pool.meet({"a", "b", "c", "d"});
   pool.pass(10s);
   ASSERT_GT(pool.core.health_score(), 3);
-  for (std::uint32_t time = 1; time <= 10; ++time) {
-    pool.hear_dead("a", time, "b");
+  for (std::uint32_t time = 1; time <= 40; ++time) {
+    pool.hear_suspect("a", time, "b");
+    if (time % 20 == 0)
+      pool.hear_dead("a", time, "b");
     pool.hear_alive("a", time + 1);
     EXPECT_EQ(pool.state("a"), member_state::alive) << time;
   }

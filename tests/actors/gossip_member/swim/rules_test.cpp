@@ -157,12 +157,10 @@ TEST(alive, leaves_its_name_to_a_dead_one_that_refutes_in_time) {
 TEST(alive, at_another_address_is_not_held_out_for_what_the_last_owner_of_its_name_did) {
   one_core pool{freeing_names()};
   pool.meet({"b", "c", "d", "e"});
-  std::uint32_t incarnation = 1;
-  const auto die = [&] { pool.hear_dead("b", incarnation, "c"); };
-  for (int time = 0; time < 4; ++time) {
-    die();
-    pool.hear_alive("b", ++incarnation);
-  }
+  for (std::uint32_t incarnation = 2; incarnation <= 20; ++incarnation)
+    pool.hear_alive("b", incarnation);
+  pool.hear_dead("b", 20, "c");
+  pool.hear_alive("b", 21);
   ASSERT_EQ(pool.state("b"), member_state::dead) << "held out";
   pool.now += 5s;
   pool.hear_alive("b", 1, pool.identity("b", 1));
