@@ -10,6 +10,7 @@
 #include "actors/raft_peer/low_space.hpp"
 #include "actors/raft_peer/raft_peer_actor.hpp"
 #include "actors/runtime/errors.hpp"
+#include "actors/runtime/leadership_lost.hpp"
 #include "actors/runtime/own_request.hpp"
 #include "actors/runtime/patience.hpp"
 #include "messages/cluster/feature_level.hpp"
@@ -32,10 +33,6 @@ failure no_leader() {
 
 failure overloaded() {
   return {errc::unavailable, "too many requests are waiting for the Raft log"};
-}
-
-failure leadership_lost() {
-  return {errc::failed, "leadership lost while committing log"};
 }
 
 m::ReadIndexReply read_index_reply(messages::log_index index) {

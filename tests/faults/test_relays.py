@@ -1,11 +1,12 @@
 """An agent that reaches any member of a working quorum can read, write and renew."""
 
 import itertools
+import threading
 from concurrent.futures import ThreadPoolExecutor
 
 import pytest
 
-from faults.chaos.api import retry
+from faults.chaos.api import Api, retry
 from faults.chaos.availability import wait_for_redundancy
 from faults.test_access import ask
 from faults.test_outdated_servers import block
@@ -44,6 +45,54 @@ def test_a_client_needs_only_one_server(datacenter):
             # A write on a connection that has not timed out yet would wait for it.
             wait_for(lambda cut=unreachable: not any(is_connected(client, server) for server in cut), 15, 0.1, "the links' timeout")
             check_requests(client, session, f"cut-{count}-{number}")
+
+
+def test_writes_in_flight_end_when_a_silent_leader_is_replaced(start_datacenter):
+    datacenter = start_datacenter()
+    retry(datacenter.servers, "PUT", "/v1/kv/items/0")
+    wait_for_redundancy(datacenter.servers)
+    leader, direct, relayed = datacenter.leader(), *datacenter.nodes[-2:]
+    block(relayed, leader)
+    wait_for(lambda: not is_connected(relayed, leader), 15, 0.1, "the link's timeout")
+    responses = {node: [] for node in (direct, relayed, datacenter.followers()[0])}
+    stop = threading.Event()
+
+    def write(node):
+        api = Api(node, 30)
+        for n in itertools.takewhile(lambda _: not stop.is_set(), itertools.count()):
+            responses[node].append(api.request("PUT", f"/v1/kv/{node.name}/{n}?cas=0", "1").text)  # a repetition gives false
+        api.close()
+
+    def wait_for_writes():
+        before = {node: len(texts) for node, texts in responses.items()}
+        wait_for(lambda: all("true" in responses[node][count + 1 :] for node, count in before.items()), 60, 0.05, "new writes")
+
+    with ThreadPoolExecutor(3) as pool:
+        writers = [pool.submit(write, node) for node in responses]
+        try:
+            wait_for_writes()
+            datacenter.switch.part(leader.name)
+            wait_for_writes()
+        finally:
+            stop.set()
+    for writer in writers:
+        writer.result()
+    failures = [text for texts in responses.values() for text in texts if text != "true"]
+    assert failures and all(text.endswith("leadership lost while committing log") for text in failures), failures
+
+
+def test_a_write_in_flight_outlasts_a_broken_link_to_a_leader_that_stays(datacenter):
+    leader, client = datacenter.leader(), datacenter.nodes[-1]
+    api = Api(client, 30)
+    assert api.request("PUT", "/v1/kv/before", "1").text == "true"
+    block(client, leader)
+    with ThreadPoolExecutor() as pool:
+        write = pool.submit(api.request, "PUT", "/v1/kv/key?cas=0", "1")
+        wait_for(lambda: client.network.run("ss", "-Htn", "state", "syn-sent", f"dst {leader.address}:8300"), 15, 0.05, "a new dial")
+        wait_for(lambda: write.done() or all(is_connected(client, each) for each in datacenter.followers()), what="its search for a leader")
+        block(client)
+        assert write.result().text == "true"
+    api.close()
 
 
 def blocking_queries(server):

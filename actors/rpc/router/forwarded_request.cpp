@@ -129,7 +129,7 @@ void forwarded_request::send() {
   const bool has_base = !context.delta().base().empty();
   context.set_may_omit_rows(probes_ || (was_probed_ && !fetches_rows_ && !has_base));
   require_current_server();
-  router_.send_away(asked_->router, request_.content(), shared_from_this());
+  router_.send_away(*asked_, request_, shared_from_this());
 }
 
 void forwarded_request::require_current_server() {

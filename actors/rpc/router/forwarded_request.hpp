@@ -77,6 +77,8 @@ class forwarded_request : public std::enable_shared_from_this<forwarded_request>
   void on_answer(caf::message content);
   // Whoever asked is gone.
   void cancel();
+  // For leader_watch. A response that still arrives is dropped.
+  void abandon(const messages::failure& why) { end(why); }
   // For server_search: sends a held request; takes a repeatable one from an outdated server.
   void resume();
   void move();

@@ -147,16 +147,19 @@ void router_state::note_history(const std::string& datacenter, std::uint64_t id)
     histories_[datacenter.empty() ? needs_.datacenter : datacenter] = id;
 }
 
-void router_state::send_away(const router_actor& whom, const caf::message& content,
+void router_state::send_away(const next_stop& to, const travelling_request& sent,
                              std::shared_ptr<forwarded_request> request) {
   const auto id = next_request_id();
+  if (to.to_the_leader && !to.id.empty() && !sent.may_be_repeated())
+    leader_watch_.add(id, to.id, request);
   unanswered_.emplace(id, std::move(request));
-  relay(whom, id, content);
+  relay(to.router, id, sent.content());
 }
 
 bool router_state::intercept(envelope message) {
   if (!message.is_response())
     return false;
+  leader_watch_.remove(message.request_id());
   const auto answered = unanswered_.extract(message.request_id());
   if (answered)
     answered.mapped()->on_answer(message.take_content());
@@ -192,6 +195,7 @@ void router_state::on_exit() {
   has_exited_ = true;
   elsewhere_.clear();
   unanswered_.clear();
+  leader_watch_.clear();
   for (auto& [datacenter, search] : searches_)
     search.stop();
   servers_.clear();

@@ -13,6 +13,7 @@
 #include "actors/raft_peer/interface.hpp"
 #include "actors/rpc/router/forwarded_request.hpp"
 #include "actors/rpc/router/handler_table.hpp"
+#include "actors/rpc/router/leader_watch.hpp"
 #include "actors/rpc/router/next_server.hpp"
 #include "actors/rpc/router/other_servers.hpp"
 #include "actors/rpc/router/route_core.hpp"
@@ -99,7 +100,7 @@ class router_state : public relay_actor<router_actor> {
   bool relays_read(travelling_request& request) const {
     return !is_client() && !request.is_for_the_leader() && !is_elsewhere(request.context());
   }
-  void send_away(const router_actor& whom, const caf::message& content,
+  void send_away(const next_stop& to, const travelling_request& sent,
                  std::shared_ptr<forwarded_request> request);
   next_server& servers() { return servers_; }
   // Null: the request has no choice of servers.
@@ -188,6 +189,7 @@ class router_state : public relay_actor<router_actor> {
   std::unordered_map<std::uint64_t, std::shared_ptr<forwarded_request>> unanswered_;
   std::unordered_map<std::string, std::uint64_t> histories_;  // by datacenter
   std::map<std::string, server_search> searches_;             // likewise
+  leader_watch leader_watch_{*this};
   bool is_probing_ = false;
   bool has_exited_ = false;
 };
