@@ -31,7 +31,12 @@ class reachability {
     // A probe without an ack does not end until this member has received a ping from itself.
     if (std::exchange(probes_, counters.probes) != counters.probes)
       unanswered_own_pings_ = 0;
-    if (std::exchange(own_pings_, counters.own_pings) != counters.own_pings) {
+    // Each suspicion that runs out takes such a ping too, so one slow probe may see many.
+    const bool is_heard =
+        std::exchange(heard_, counters.own_pings_heard) != counters.own_pings_heard;
+    if (is_heard)
+      unanswered_own_pings_ = 0;
+    if (std::exchange(own_pings_, counters.own_pings) != counters.own_pings && !is_heard) {
       if (unanswered_own_pings_++ == 0)
         first_own_ping_ = now;
       if (unanswered_own_pings_ >= repeats_min && now - first_own_ping_ > std::chrono::seconds{5})
@@ -52,6 +57,7 @@ class reachability {
   int rescues_in_a_row_ = 0;
   std::uint64_t probes_ = 0;
   std::uint64_t own_pings_ = 0;
+  std::uint64_t heard_ = 0;
   int unanswered_own_pings_ = 0;
   swim::time_point first_own_ping_;
   std::uint64_t refutations_ = 0;

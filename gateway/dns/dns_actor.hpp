@@ -8,6 +8,7 @@
 //                                                     waited
 #pragma once
 
+#include <atomic>
 #include <chrono>
 #include <cstdint>
 #include <memory>
@@ -45,6 +46,8 @@ struct dns_needs {
   // Null on a server, which has the catalog. Only there do callers bring their own tokens.
   std::shared_ptr<stale_fallback> fallback{};
   actors::access_rules access{};  // null: ACLs deny nothing
+  // True while a shared DNS token may exist that this agent has not fetched yet.
+  std::shared_ptr<const std::atomic<bool>> awaits_token{};
 };
 
 class dns_lane : public actors::io_actor<actors::dns_actor>, public dns_entry {

@@ -136,7 +136,8 @@ struct dns_lane::lookup {
   named_address client;
   std::string token;
   time_point began;
-  std::uint64_t epoch = 0;  // see stale_fallback
+  std::uint64_t epoch = 0;    // see stale_fallback
+  bool awaits_token = false;  // so an empty result proves nothing
 };
 
 void dns_lane::set_key(wanted what) {
@@ -289,7 +290,12 @@ struct digest_query {
 // first.
 void dns_lane::resolve_and_ask(wanted what, row_search& search) {
   auto sent = std::make_shared<lookup>();
+  // Before the token is read, since it may arrive at any moment.
+  const bool awaits_token = needs_.awaits_token && *needs_.awaits_token && token_.empty() &&
+                            settings_.tokens &&
+                            settings_.tokens->get(actors::agent_token::dns).empty();
   *sent = {key_, what, asked_, client_, token_.empty() ? settings_.token() : token_, began_};
+  sent->awaits_token = awaits_token;
   if (!serves_stale())
     return ask(sent);
   const auto admit = [this](lookup& it) {
@@ -426,6 +432,8 @@ bool dns_lane::on_list(const shared_lookup& sent, const findings& known, bool on
 }
 
 void dns_lane::on_rows(const lookup& sent, shared_findings rows, const m::QueryMeta& meta) {
+  if (sent.awaits_token && rows->is_empty())
+    return finish(sent.key, m::failure{m::errc::unavailable, "the DNS token is not known yet"});
   if (meta.filtered() && rows->is_empty() && sent.what == wanted::instances &&
       sent.token == settings_.token())
     dns_health::on_hidden(now());

@@ -52,6 +52,26 @@ def test_one_command_serves_both_datacenters_and_later_agents(agents, tmp_path):
     wait_for(lambda: not file.read_text() and not any(map(resolves, nodes)), 90, 0.2, "its removal")
 
 
+def test_a_new_agent_denies_no_name_before_it_has_the_token(agents, tmp_path):
+    dc = sealed_datacenter(agents, tmp_path, ports=with_dns())
+
+    def rcode(agent, service):
+        return dns.resolve(agent.ports["dns"], f"{service}.service.consul").code
+
+    wait_for(lambda: rcode(dc.first, "consul") == dns.NXDOMAIN, what="the knowledge that there is no token")
+    dc.operator("secure", "dns")
+    new, seen = dc.join("new", wait=False, ports=with_dns()), set()
+
+    def is_served():
+        code = rcode(new, "consul")
+        seen.add(code)
+        return code == dns.NOERROR
+
+    wait_for(is_served, 60, 0.01, "its first answer")
+    assert seen <= {dns.SERVFAIL, dns.NOERROR}
+    assert rcode(new, "absent") == dns.NXDOMAIN
+
+
 def test_join_refuses_a_used_up_or_revoked_token_and_uses_none(agents, tmp_path):
     dc = sealed_datacenter(agents, tmp_path)
     _, revoked = dc.new_line()

@@ -131,7 +131,8 @@ struct swim_counters {
       0;  // acks and nacks nobody waits for, pings for others, updates about unknown
   std::uint64_t forwards_shed = 0;  // indirect pings beyond limits::gossip_forwards_max
   std::uint64_t merges_refused = 0;
-  std::uint64_t own_pings = 0;        // before an accusation or a death
+  std::uint64_t own_pings = 0;  // before an accusation or a death
+  std::uint64_t own_pings_heard = 0;
   std::uint64_t held_out = 0;         // alive messages of members that are held out
   std::uint64_t degraded_probes = 0;  // begun with a health score above 0
   std::uint64_t alives = 0;           // that were news, and its own

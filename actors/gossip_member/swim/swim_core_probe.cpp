@@ -261,8 +261,10 @@ void swim_core::on_ping(const ping& message) {
     ++counters_.unknown;
     return;
   }
-  if (message.reply_to.member == self_ && ear_.hears(message.sequence))
+  if (message.reply_to.member == self_ && ear_.hears(message.sequence)) {
+    ++counters_.own_pings_heard;
     return;
+  }
   send(message.reply_to, ack{message.sequence, true},
        ack_bytes(message.sequence.value, ack_payload_bytes_));
 }

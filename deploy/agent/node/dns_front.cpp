@@ -113,7 +113,8 @@ result<std::unique_ptr<dns_front>> dns_front::open(caf::actor_system& system,
                                      .random_seed = actors::random_seed(),
                                      .cache = needs.cache,
                                      .fallback = fallback,
-                                     .access = config.acl.enforce ? needs.access : nullptr}));
+                                     .access = config.acl.enforce ? needs.access : nullptr,
+                                     .awaits_token = needs.awaits_token}));
     lanes.push_back({&thread, actors.back().entry});
   }
   front->parts_->server = std::make_unique<dns::dns_server>(std::move(lanes));

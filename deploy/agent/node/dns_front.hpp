@@ -2,6 +2,7 @@
 // them.
 #pragma once
 
+#include <atomic>
 #include <memory>
 #include <vector>
 
@@ -27,6 +28,7 @@ struct dns_front_needs {
   actors::net::current_tls tls = {};   // of DNS over TLS
   dns_resolvers* resolvers = nullptr;  // gets the actors
   actors::access_rules access = {};
+  std::shared_ptr<const std::atomic<bool>> awaits_token = {};
 };
 
 class dns_front {

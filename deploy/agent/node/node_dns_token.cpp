@@ -26,6 +26,7 @@ struct dns_token_needs {
   std::filesystem::path file;
   std::function<std::size_t()> pool_members;
   std::string saved;  // the file's content
+  std::shared_ptr<std::atomic<bool>> is_awaited;
 };
 
 class dns_token_fetcher : public caf::event_based_actor {
@@ -55,6 +56,8 @@ class dns_token_fetcher : public caf::event_based_actor {
               const auto why = actors::from_caf(error);
               const bool is_refused =
                   actors::is_conclusive(why) || why.code == messages::errc::unauthorized;
+              if (is_refused)
+                *needs_.is_awaited = false;
               schedule(is_refused ? messages::result<void>() : why);
             });
   }
@@ -63,6 +66,7 @@ class dns_token_fetcher : public caf::event_based_actor {
     if (!messages::is_uuid(secret))  // redacted
       secret.clear();
     needs_.tokens->set_shared_dns(secret);
+    *needs_.is_awaited = false;
     if (secret == needs_.saved)
       return {};
     auto written = actors::persist_file(needs_.file, secret);
@@ -94,8 +98,10 @@ void agent_actors::start_dns_token_fetcher() {
   const auto file = credential_files(data.directory->path()).dns_token;
   auto saved = storage::read_small_file(file);
   security.tokens->set_shared_dns(saved);
-  host.own(host.system->spawn<dns_token_fetcher>(dns_token_needs{
-      rpc.routers.front(), security.tokens, file, members.counter(), std::move(saved)}));
+  *awaits_dns_token = saved.empty();
+  host.own(host.system->spawn<dns_token_fetcher>(
+      dns_token_needs{rpc.routers.front(), security.tokens, file, members.counter(),
+                      std::move(saved), awaits_dns_token}));
 }
 
 }  // namespace troupe::agent

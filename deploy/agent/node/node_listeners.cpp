@@ -42,9 +42,10 @@ messages::result<void> api_listeners::start_http() {
 }
 
 messages::result<void> api_listeners::start_dns() {
-  auto names = dns_front::open(*host.system, config,
-                               {&host.threads, rpc.routers, rpc.cache, security.tokens,
-                                security.tls.dns, &local.resolvers, security.access});
+  auto names =
+      dns_front::open(*host.system, config,
+                      {&host.threads, rpc.routers, rpc.cache, security.tokens, security.tls.dns,
+                       &local.resolvers, security.access, local.awaits_dns_token});
   if (!names)
     return names.error();
   dns = std::move(*names);

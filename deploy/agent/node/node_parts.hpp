@@ -311,6 +311,8 @@ struct agent_actors : node_base, agent_handles {
   shared_latest<messages::AgentSelf> reloaded_self = make_latest<messages::AgentSelf>();
   actors::shared_number connections_per_client_max = 0;
   dns_resolvers resolvers = {};
+  // Until an enrolled agent knows whether there is a shared DNS token.
+  std::shared_ptr<std::atomic<bool>> awaits_dns_token = std::make_shared<std::atomic<bool>>();
 
   messages::result<void> start_registry();
   void start_external_checker();
