@@ -365,9 +365,27 @@ class server_keeper_state {
       interval_ = no_change_until_ - now;
       return looked();
     }
+    if (change->unless_it_responds)
+      return remove_if_dead(*change);
     if (change->removes || change->server.id() == needs_.self)
       return apply(*change);
     add_if_fit(*change, own);
+  }
+
+  void remove_if_dead(const server_change& change) {
+    const auto peer = needs_.find_server(change.server.id());
+    if (!peer)
+      return apply(change);
+    const auto decide = [this, change](bool follows) {
+      if (!follows && members_.gone().contains(change.server.id()))
+        return apply(change);
+      unfit_.insert(change.server.id());
+      look_again_ = true;
+      looked();
+    };
+    self_->request(*peer, candidate_timeout, as_this_node<m::RaftStatusQuery>())
+        .then([this, decide](const m::RaftStatus& its) { decide(its.leader_id() == needs_.self); },
+              [decide](const caf::error&) { decide(false); });
   }
 
   bool is_current(const m::RaftServer& server) const {
@@ -452,7 +470,7 @@ class server_keeper_state {
   caf::actor_clock::time_point members_changed_at_;
   // Removals that would lose the quorum. The other changes go first: they may restore it.
   std::set<std::string> refused_;
-  std::set<std::string> unfit_;  // unreachable, or of another cluster
+  std::set<std::string> unfit_;  // unreachable, of another cluster, or reaped but alive
   caf::actor_clock::time_point next_warning_;
   bool leads_ = false;
   bool looking_ = false;
