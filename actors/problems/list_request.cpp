@@ -28,7 +28,7 @@ std::optional<m::Problem> public_cause(const m::Problem& hidden) {
   shown.set_since(hidden.since());
   if (hidden.kind() == "incomplete_logs")
     shown.set_next_step(
-        "Stop all servers, and run `troupe data-dir recover -alone` on the one that this agent's "
+        "Stop all servers, and run `troupe data-dir recover -force` on the one that this agent's "
         "log names under incomplete_logs. See recovery.md#quorum-loss.");
   return shown;
 }

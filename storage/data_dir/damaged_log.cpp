@@ -74,7 +74,8 @@ std::string describe_repair(const log_repair& repair) {
     return "nothing is lost, and the log now starts after entry " +
            std::to_string(repair.state.index.value);
   return "acknowledged writes after entry " + std::to_string(repair.last_index()) +
-         " may be missing from this server";
+         " may be missing from this server (dropped log entries: " +
+         (repair.dropped == 0 ? "unknown" : "at least " + std::to_string(repair.dropped)) + ")";
 }
 
 }  // namespace
@@ -103,7 +104,7 @@ result<std::unique_ptr<raft_log>> open_or_repair_log(const data_directory& direc
   auto found = log.error().detail + "; " + describe_repair(*repair);
   if (!repair->is_lossless && !accepts_loss) {
     if (repair->last_index() > 0)
-      found += ". If it is the only voter, `troupe data-dir recover -alone " +
+      found += ". If it is the only voter, `troupe data-dir recover -force " +
                directory.path().string() + "` lets it continue without them";
     return with_detail(log.error(), found);
   }

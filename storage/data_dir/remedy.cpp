@@ -40,8 +40,9 @@ bool is_damage(const messages::failure& why) {
 std::string remedy_at_start(const messages::failure& why) {
   return joined_with_remedy(
       why,
-      "If other servers have a leader, move log/, state/ and snapshots/ out of the data directory "
-      "and start again: the server refetches its data. Otherwise save what is intact with `troupe "
+      "If other servers have a leader, run `troupe data-dir recover -reset` and start again "
+      "without -bootstrap: the server refetches its data. Otherwise save what is intact with "
+      "`troupe "
       "data-dir export -salvage`, and restore that or a backup into a new cluster: see "
       "recovery.md#lost-disk in the manual.");
 }

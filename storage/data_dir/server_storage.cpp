@@ -132,7 +132,8 @@ result<server_storage> open_server_storage(const data_directory& directory,
   const auto found = "this server belongs to cluster " +
                      messages::cluster_id_text(opened.identity.id) + " and has no Raft log";
   const auto to_bootstrap =
-      "To bootstrap a new cluster instead, delete log/ and " + identity_file.string() + ".";
+      "To bootstrap a new cluster instead, run `troupe data-dir recover -reset " +
+      directory.path().string() + "`.";
   if (!is_refilling)
     return failure{errc::corrupt, found + ", and no other server is known to have its data. " +
                                       to_bootstrap + " Then restore a backup."};

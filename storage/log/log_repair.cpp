@@ -153,6 +153,8 @@ log_repair damage_survey::finish() {
   end_run();
   repair.is_lossless = false;
   repair.entries = std::move(salvaged_);
+  const auto former_last = batch_ < mark_.batch ? mark_.last.index.value : last;
+  repair.dropped = former_last - std::min(former_last, repair.last_index());
   if (hard_state_.term() < state_.term.value) {
     repair.hard_state.set_term(state_.term.value);
     repair.hard_state.clear_voted_for();

@@ -19,6 +19,7 @@ struct log_repair {
   bool is_lossless = false;                 // no acknowledged entry or vote is missing
   std::uint64_t segment = 0;                // of the new log
   std::uint64_t batch = 0;
+  std::uint64_t dropped = 0;  // entries known to have followed; the damage may hide more
 
   std::uint64_t last_index() const { return state.index.value + entries.size(); }
 };

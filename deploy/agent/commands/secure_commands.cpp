@@ -229,8 +229,8 @@ int join(command_context& ctx) {
   if (node.server && !said->federation && !fs::exists(node.settings_file(), ignored) &&
       leads_own_cluster(data_dir_of(node)))
     return ctx.fail(
-        fmt::format("{} holds a single-server cluster, which would stay a second "
-                    "one. Stop the agent, and move that directory's content away.",
+        fmt::format("{0} holds a single-server cluster, which would stay a second "
+                    "one. Stop the agent, and run `troupe data-dir recover -reset {0}`.",
                     fs::path(data_dir_of(node)).string()));
   // A configured node keeps its address.
   if (!node.bind.empty() || !fs::exists(node.settings_file(), ignored)) {

@@ -152,9 +152,10 @@ messages::failure copy_check::refuse(const std::string& holder) {
   return {messages::errc::conflict,
           fmt::format("this data directory is a copy or a former disk of the server that was found "
                       "running at {}. To keep this one instead, stop that server for good and "
-                      "delete {}. Otherwise open it with -drill, or join with an empty data "
+                      "run `troupe data-dir recover -keep-copy {}`. Otherwise open it with -drill, "
+                      "or join with an empty data "
                       "directory and another node_name. See troubleshooting.md#cloned-nodes",
-                      holder, file_.string())};
+                      holder, file_.parent_path().string())};
 }
 
 }  // namespace troupe::agent

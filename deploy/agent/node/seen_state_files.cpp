@@ -114,8 +114,8 @@ void seen_state_files::load(actors::seen_state& into) {
     actors::log::warn(
         "agent: this server has seen a newer state than its own, and serves no reads from its own "
         "until it has caught up with a leader. To accept that revoked access may return, stop it "
-        "and delete {}",
-        (data_dir_ / marker_name).string());
+        "and run `troupe data-dir recover -serve-outdated {}`",
+        data_dir_.string());
   auto datacenters = remote_datacenters(data_dir_);
   datacenters.push_back(datacenter_);
   for (const auto& datacenter : datacenters) {
