@@ -166,7 +166,7 @@ groups:
         labels: { severity: critical }
         annotations:
           summary: "The root CA of {{ $labels.dc }} expires within 30 days."
-          runbook_url: deploy/docs/recovery.md#the-root-is-about-to-expire
+          runbook_url: deploy/docs/reference/recovery.md#the-root-is-about-to-expire
       - alert: TroupeSigningCAExpiring
         expr: |
           min by (dc) (consul_mesh_active_signing_ca_expiry) < 30 * 86400
@@ -175,7 +175,7 @@ groups:
         labels: { severity: critical }
         annotations:
           summary: "The intermediate CA of {{ $labels.dc }} expires within 30 days."
-          runbook_url: deploy/docs/recovery.md#a-secondary-datacenter
+          runbook_url: deploy/docs/reference/recovery.md#a-secondary-datacenter
   - name: troupe-data
     rules:
       - alert: TroupeBackupTooOld

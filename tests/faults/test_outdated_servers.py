@@ -2,6 +2,7 @@
 
 import json
 import signal
+import subprocess
 import time
 from concurrent.futures import ThreadPoolExecutor
 
@@ -11,7 +12,7 @@ from faults.chaos.api import Api
 from faults.cluster import LOCKED
 from faults.test_access import ask
 from support.access import ROOT
-from support.agent import wait_for
+from support.agent import BINARY, wait_for
 from support.problems import problem
 
 REVOKED_WITHIN_S = 5
@@ -180,8 +181,8 @@ def test_a_restart_does_not_undo_revocations_that_a_server_has_forwarded(scene, 
         start_alone(scene, server)
         assert not scene.authorized()
         assert 200 not in scene.statuses()
-    assert f"stop it and delete {marker}" in server.log_text()
-    assert marker.name in problem(Api(server, 15), "state_behind")["NextStep"]
+    assert f"stop it and run `troupe data-dir recover -serve-outdated {marker.parent}`" in server.log_text()
+    assert "-serve-outdated" in problem(Api(server, 15), "state_behind")["NextStep"]
     refusal = ask(server, "PUT", "/v1/agent/cluster/forget", "recovery")
     assert refusal.status == 409 and "incomplete" in refusal.text
 
@@ -196,7 +197,7 @@ def test_a_restart_does_not_undo_revocations_that_a_server_has_forwarded(scene, 
 def test_deleting_the_marker_lets_a_cut_off_server_serve_its_own_state(scene):
     server, _ = revoke_at_forwarding_server(scene)
     stop(server)
-    (server.disk / "data" / "seen-state.newer").unlink()
+    subprocess.run([BINARY, "data-dir", "recover", "-serve-outdated", server.disk / "data"], check=True)
     start_alone(scene, server)
     wait_for(lambda: server.get("/v1/kv/key?stale&raw").text == "1", 30)
 

@@ -322,7 +322,7 @@ tests:
           - exp_labels: { dc: dc1, severity: critical }
             exp_annotations:
               summary: "The root CA of dc1 expires within 30 days."
-              runbook_url: deploy/docs/recovery.md#the-root-is-about-to-expire
+              runbook_url: deploy/docs/reference/recovery.md#the-root-is-about-to-expire
   - name: SigningCAExpiring
     interval: 1m
     input_series:
@@ -337,7 +337,7 @@ tests:
           - exp_labels: { dc: dc1, severity: critical }
             exp_annotations:
               summary: "The intermediate CA of dc1 expires within 30 days."
-              runbook_url: deploy/docs/recovery.md#a-secondary-datacenter
+              runbook_url: deploy/docs/reference/recovery.md#a-secondary-datacenter
   - name: BackupTooOld
     interval: 1m
     input_series:

@@ -8,6 +8,7 @@ import pytest
 
 from support.agent import wait_for
 from support.certificates import authority
+from support.command import command
 from support.datacenter import peers
 from support.problems import all_clear, list_when, problem
 from support.recovery import read_keys, three_servers, write_keys
@@ -128,7 +129,8 @@ def test_a_copy_of_a_running_voter_does_not_start_even_while_that_one_restarts(a
     original.kill()
     copy.start(wait=False)
     expect_refusal(copy)
-    (data / "copy-check").unlink()
+    assert f"recover -keep-copy {data}`" in copy.log_text()
+    assert command(copy, "data-dir", "recover", "-keep-copy", str(data)).returncode == 0
     copy.start(wait=False)
     wait_for(lambda: read_keys(copy) == keys, 90, what="the replacement")
     wait_for(lambda: peers(copy)["s1"]["Address"].startswith("127.0.0.9:") and not (data / "copy-check").exists(), 30, what="the move")

@@ -6,6 +6,7 @@ import shutil
 
 import pytest
 
+from process.test_runbook_recovery import rebuild_flags
 from support import runbook
 from support.agent import wait_for
 from support.command import command
@@ -31,7 +32,7 @@ SEED = int(os.environ.get("DAMAGE_SEED", "1"))
 
 
 def follow(heading, server, cwd, block=0):
-    text = runbook.blocks("recovery.md", heading)[block]
+    text = runbook.blocks("reference/recovery.md", heading)[block]
     return runbook.run(text, {"/var/lib/troupe": server.data_dir}, {"CONSUL_HTTP_ADDR": f"127.0.0.1:{server.port}"}, cwd)
 
 
@@ -127,9 +128,9 @@ def test_the_only_server_is_salvaged_and_restored(agents, tmp_path):
     server.start(wait=False)
     assert server.process.wait(20) == 1 and "data-dir export -salvage" in server.log_text()
     assert command(server, "data-dir", "export", str(server.data_dir), str(tmp_path / "whole.snap")).returncode == 1
-    assert "later writes may be lost" in follow("The only server", server, tmp_path)
+    assert "later writes may be lost" in follow("Salvage a damaged server", server, tmp_path)
     shutil.rmtree(server.data_dir)
-    server.command += runbook.agent_flags("recovery.md", "Every server", tmp_path)
+    server.command += rebuild_flags(tmp_path)
     server.start()
     assert read_keys(server) == keys
 
@@ -217,8 +218,8 @@ def test_a_bootstrap_server_bootstraps_once_and_is_rejected_after_a_wipe(agents,
     problem(second, "cluster_conflict", Severity="critical")
     wait_for(lambda: "agent: raft_rejected: " in first.log_text(), seconds=30, what="the condition")
     wait_for(lambda: second.get("/v1/operator/autopilot/health").status == 429, seconds=30, what="an unhealthy cluster")
-    assert identity in follow("One server of several", third, tmp_path, block=1)
-    assert identity not in follow("One server of several", first, tmp_path, block=1)
+    assert identity in follow("Check a replaced server", third, tmp_path, block=1)
+    assert identity not in follow("Check a replaced server", first, tmp_path, block=1)
     keys |= write_keys(second, ["after"])
     assert read_keys(first, "stale") == foreign and read_keys(third) == keys
 
@@ -228,4 +229,4 @@ def test_a_bootstrap_server_bootstraps_once_and_is_rejected_after_a_wipe(agents,
     first.start(wait=False)
     wait_for_keys(first, keys)
     wait_until_healthy(second)
-    assert "Healthy:" in follow("One server of several", first, tmp_path)
+    assert "Healthy:" in follow("Check a replaced server", first, tmp_path)

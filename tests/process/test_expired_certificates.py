@@ -15,7 +15,7 @@ RESTART = "systemctl restart troupe"
 
 
 def blocks(heading):
-    return runbook.blocks("recovery.md", heading)
+    return runbook.blocks("recovery.md" if heading == "A node that is locked out" else "reference/recovery.md", heading)
 
 
 def enroll_again(dc, name, agent, block, printed):
@@ -70,7 +70,7 @@ def install_new_ca(folder, servers):
     create, install = blocks("The root has expired")
     runbook.run(create, cwd=folder)
     for each in servers:
-        runbook.run(install, {"/var/lib/troupe": each.data_dir, "-o troupe": f"-o {os.getuid()}", RESTART: "true"}, cwd=folder)
+        runbook.run(install, {"/var/lib/troupe": each.data_dir, RESTART: "true"}, cwd=folder)
         restart([each])
         wait_for(lambda each=each: not (each.data_dir / "credentials" / "new-ca.pem").exists(), 60, what="the import")
 

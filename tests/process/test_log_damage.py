@@ -104,8 +104,10 @@ def test_the_only_voter_refuses_to_start_until_the_loss_is_accepted(agents, tmp_
     for _ in range(2):
         server.start(wait=False)
         assert server.process.wait(20) == 1
-    assert f"troupe data-dir recover -alone {server.data_dir}" in server.log_text()
-    runbook.run(runbook.blocks("recovery.md", "The only server")[1], {"/var/lib/troupe": server.data_dir}, {}, tmp_path)
+    assert f"troupe data-dir recover -force {server.data_dir}" in server.log_text()
+    show, accept = runbook.blocks("recovery.md", "The only server")
+    assert "(dropped log entries: at least " in runbook.run(show, {"/var/lib/troupe": server.data_dir})
+    runbook.run(accept, {"/var/lib/troupe": server.data_dir})
     server.start()
     kept |= write_keys(server, ["after"])
     server.kill()
@@ -120,5 +122,5 @@ def test_the_only_voter_without_a_log_refuses_to_start_and_its_state_is_salvaged
     shutil.rmtree(server.data_dir / "log")
     server.start(wait=False)
     assert server.process.wait(20) == 1 and "data-dir export -salvage" in server.log_text()
-    runbook.run(runbook.blocks("recovery.md", "The only server")[0], {"/var/lib/troupe": server.data_dir}, {}, tmp_path)
+    runbook.run(runbook.blocks("reference/recovery.md", "Salvage a damaged server")[0], {"/var/lib/troupe": server.data_dir}, {}, tmp_path)
     assert read_keys(agents(f"-bootstrap-snapshot={tmp_path / 'backup.snap'}")) == keys

@@ -247,7 +247,7 @@ def test_the_status_names_the_way_out_of_a_file_backup_of_running_servers(agents
         server.start(wait=False)
     best = three.servers[problem(three.servers["s1"], "incomplete_logs")["Subject"]]
     best.stop()
-    follow("recovery.md", "Recover one server", best, tmp_path)
+    follow("recovery.md", "The only server", best, tmp_path, block=1)  # with -force: its log is incomplete
     best.start()
     for server in three.servers.values():
         wait_for_keys(server, keys)

@@ -60,7 +60,7 @@ def test_without_a_quorum(agents, open_tab):
         tab.row(name, state, "voter")
     assert tab.why_disabled("Remove", within="dc1-s2") == "The datacenter has no leader."
     commands = tab.run("[...document.querySelectorAll('pre.command')].map(e => e.textContent)")
-    assert len(commands) == 7 and [each for each in commands if each not in RUNBOOK.read_text()] == []
+    assert len(commands) == 6 and [each for each in commands if each not in RUNBOOK.read_text()] == []
     tab.check_appearance("outage-servers")
     for route, texts in {
         "services": ("web", "was: 1 of 1 healthy"),

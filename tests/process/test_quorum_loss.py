@@ -14,9 +14,12 @@ from support.recovery import cluster_id, read_keys, restored, three_servers, wai
 
 pytestmark = pytest.mark.safety
 
+REFERENCE = "reference/recovery.md"
+
 
 def follow(page, heading, server, cwd, block=0, more=None):
-    examples = {"/var/lib/troupe": server.data_dir, "runuser -u troupe -- ": "", "localhost:8500": f"127.0.0.1:{server.port}"}
+    examples = {"/var/lib/troupe": server.data_dir, "localhost:8500": f"127.0.0.1:{server.port}"}
+    examples |= dict.fromkeys(("runuser -u troupe -- ", "systemctl stop troupe", "systemctl start --no-block troupe"), "")
     environment = {"CONSUL_HTTP_ADDR": f"127.0.0.1:{server.port}"}
     return runbook.run(runbook.blocks(page, heading)[block], {**examples, **(more or {})}, environment, cwd)
 
@@ -50,6 +53,7 @@ def test_one_crashed_survivor_is_inspected_exported_and_recovered(agents, tmp_pa
         wait_for(lambda: survivor.get("/v1/agent/self").status == 200)
         refused = command(survivor, "snapshot", "save", "-stale", str(tmp_path / "stale.snap"))
         assert refused.returncode == 1 and "data-dir export" in refused.stderr
+        wait_for(lambda: "no leader" in command(survivor, "status").stdout.lower(), 30, what="the guide's first check")
         assert "stop the server first" in command(survivor, "data-dir", "inspect", str(survivor.data_dir)).stderr
         survivor.stop()
     assert not (tmp_path / "stale.snap").exists()
@@ -59,7 +63,8 @@ def test_one_crashed_survivor_is_inspected_exported_and_recovered(agents, tmp_pa
     ends = [[int(re.search(rf"Last {what}: +(\d+)", report)[1]) for what in ("term", "index")] for report in reports]
     assert ends[0] < ends[1]
     assert identity in reports[0] and "Complete:       yes" in reports[0] and node_id(ahead) in reports[0]
-    follow("recovery.md", "Save its data", survivor, tmp_path)
+    assert follow(REFERENCE, "Inspect a server", survivor, tmp_path) in reports[0]
+    follow(REFERENCE, "Save its data", survivor, tmp_path)
     slip = command(survivor, "data-dir", "export", str(survivor.data_dir), str(survivor.data_dir / "cluster-id"))
     assert slip.returncode == 1 and "inside the data directory" in slip.stderr
     assert files_of(survivor) == before
@@ -68,7 +73,8 @@ def test_one_crashed_survivor_is_inspected_exported_and_recovered(agents, tmp_pa
 
     follow("recovery.md", "Recover one server", survivor, tmp_path)
     survivor.start()
-    assert re.search(r"^s2 .* leader", follow("recovery.md", "Recover one server", survivor, tmp_path, block=1), re.M)
+    assert re.search(r"^s2 .* leader", follow(REFERENCE, "Recover without confirmation", survivor, tmp_path, block=1), re.M)
+    assert str(three.ports["server"]) in follow(REFERENCE, "Find a leader", survivor, tmp_path)
     assert read_keys(survivor) == keys and cluster_id(survivor) == identity
     keys |= write_keys(three.client, ["after"])
 
@@ -110,7 +116,7 @@ def test_peers_json_keeps_the_longest_log_of_two_survivors(agents, tmp_path):
         "8300": three.ports["server"],
     }
     for server in (behind, ahead):
-        follow("recovery.md", "Recover with peers.json", server, tmp_path, more=examples)
+        follow(REFERENCE, "Recover with peers.json", server, tmp_path, more=examples)
         server.start(wait=False)
     for server in (behind, ahead):
         wait_for_keys(server, keys)
@@ -194,19 +200,20 @@ def test_a_wrong_peers_json_stops_the_start_and_changes_nothing(agents):
     assert read_keys(server) == keys
 
 
-@pytest.mark.parametrize("words", [["inspect"], ["recover", "-alone"]])
+@pytest.mark.parametrize("words", [["inspect"], ["recover", "-alone"], ["recover"], ["recover", "-reset", "-force"]])
 def test_a_mistyped_directory_is_named_and_not_created(agents, tmp_path, words):
     done = command(agents(), "data-dir", *words, str(tmp_path / "typo"))
     assert done.returncode == 1 and "is not a server's data directory" in done.stderr
     assert not (tmp_path / "typo").exists()
 
 
-def test_lost_tokens_are_replaced(agents, tmp_path):
+@pytest.mark.parametrize("block", [1, 2], ids=["command", "file"])
+def test_lost_tokens_are_replaced(agents, tmp_path, block):
     server = agents(config={"acl": {"enabled": True, "default_policy": "deny"}})
     wait_for(lambda: command(server, "acl", "bootstrap").returncode == 0, what="the first token")
-    page, heading = "recovery.md", "No management token is left"
+    page, heading = REFERENCE, "No management token is left"
     assert str(server.ports["server"]) in follow(page, heading, server, tmp_path)
-    token = re.search(r"^SecretID: +(\S+)", follow(page, heading, server, tmp_path, block=1), re.M)[1]
+    token = re.search(r"^SecretID: +(\S+)", follow(page, heading, server, tmp_path, block=block), re.M)[1]
     as_manager = {"troupe acl": f"CONSUL_HTTP_TOKEN={token} troupe acl", "web-1": "n1"}
     assert "set successfully" in follow(page, "An agent's token was deleted", server, tmp_path, more=as_manager)
     created = server.get("/v1/acl/token/self", headers={"X-Consul-Token": (tmp_path / "agent.token").read_text().strip()})

@@ -54,7 +54,9 @@ def test_a_client_accepts_an_empty_cluster_once_it_is_adopted(agents):
     logs(client, "Agents refuse cluster")  # it has found its own cluster lost, and forwards operator requests
     assert client.get("/v1/kv/old").status == 500
     for _ in range(2):
-        runbook.run(runbook.blocks("recovery.md", "Every server")[1], environment={"CONSUL_HTTP_ADDR": f"127.0.0.1:{client.port}"})
+        runbook.run(
+            runbook.blocks("reference/recovery.md", "The steps of accept")[0], environment={"CONSUL_HTTP_ADDR": f"127.0.0.1:{client.port}"}
+        )
         assert client.get("/v1/kv/?keys").json() == ["new"]
 
 

@@ -45,9 +45,9 @@ class Federation:
         entries = ask(self.secondary, "GET", "/v1/config/service-resolver", ROOT).json()
         return [entry["Name"] for entry in entries] == list(names) and keys(self.secondary, "config/") == [f"config/{n}" for n in names]
 
-    def step(self, heading, number=0, at=None, check=True):
+    def step(self, heading, number=0, at=None, check=True, page="reference/recovery.md"):
         return runbook.run(
-            runbook.blocks("recovery.md", heading)[number],
+            runbook.blocks(page, heading)[number],
             replace={"10.1.0.1:8302": wan_address(self.secondary), "REPLICATION_SECRET": REPLICATION},
             environment={"CONSUL_HTTP_ADDR": f"127.0.0.1:{(at or self.primary).port}", "CONSUL_HTTP_TOKEN": ROOT},
             cwd=self.directory,
@@ -95,7 +95,7 @@ def test_with_a_snapshot(federation):
     assert run(federation.primary, "snapshot save", str(federation.directory / "dc1.snap")).returncode == 0
     federation.write("newer")
     wait_for(lambda: federation.holds("newer", "old"), what="a write after the snapshot")
-    federation.lose_and_rebuild(*runbook.agent_flags("recovery.md", "Start new servers", federation.directory))
+    federation.lose_and_rebuild(*runbook.agent_flags("reference/recovery.md", "Start new servers", federation.directory))
 
     federation.wait_for_removals(acl=0, ca=0, config=1, kv=1)
     refusal = federation.step("Resume with a snapshot", check=False)
@@ -106,6 +106,22 @@ def test_with_a_snapshot(federation):
     federation.verify("newer", "old")
     assert trust_domain(federation.secondary) == domain
     assert ask(federation.secondary, "GET", "/v1/acl/token/self", federation.user["SecretID"]).status == 200
+
+
+def test_one_command_copies_back_and_resumes(federation):
+    def guide(number):
+        return federation.step("Lost primary datacenter", number, page="recovery.md")
+
+    assert run(federation.primary, "snapshot save", str(federation.directory / "dc1.snap")).returncode == 0
+    federation.write("newer")
+    wait_for(lambda: federation.holds("newer", "old"), what="a write after the snapshot")
+    start = runbook.blocks("recovery.md", "Lost primary datacenter")[0].replace("10.1.0.1:8302", wan_address(federation.secondary))
+    rebuild(federation.primary, *start.replace("dc1.snap", str(federation.directory / "dc1.snap")).split()[3:])
+    federation.wait_for_acls()
+    federation.wait_for_removals(acl=0, ca=0, config=1, kv=1)
+    assert "config/newer" in guide(1)
+    guide(2)
+    federation.verify("newer", "old")
 
 
 def test_without_a_snapshot(federation):

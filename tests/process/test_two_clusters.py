@@ -85,7 +85,7 @@ def test_a_recovered_copy_takes_nothing_even_in_a_later_outage(agents, tmp_path)
     # A real recovery still takes the others along.
     for server in servers:
         server.kill()
-    follow("recovery.md", "Recover one server", source, tmp_path)
+    follow("reference/recovery.md", "Recover without confirmation", source, tmp_path)
     source.start()
     returning = next(server for server in servers if server is not source)
     returning.start(wait=False)
@@ -123,7 +123,7 @@ def test_a_copy_from_before_a_real_recovery_takes_no_data(agents, tmp_path):
     for server in lost:
         server.stop()
     for server in lost:
-        follow("recovery.md", "Reuse a server of another cluster", server, tmp_path)
+        follow("reference/recovery.md", "Reset a server by hand", server, tmp_path)
         server.start(wait=False)
     follow("recovery.md", "Recover one server", survivor, tmp_path)
     survivor.start()

@@ -149,8 +149,8 @@ result<agent_config> prepare_enrolled_start(agent_config config, const enrollmen
   if (config.bootstrap && !is_first_server(config) && has_to_enroll(config))
     actors::log::warn(
         "agent: -bootstrap cannot rebuild a datacenter from a join token, which needs a running "
-        "server; use the first server's configuration, as recovery.md#every-server in the manual "
-        "describes");
+        "server; use the first server's configuration, as "
+        "reference/recovery.md#rebuild-a-secured-datacenter in the manual describes");
   renew_server_certificate(config);
   const auto enrolled = enroll_if_needed(config, *directory, wait);
   if (!enrolled)

@@ -1,7 +1,5 @@
 """The commands of the deployment guides, as written, and what follows them on the same cluster."""
 
-import re
-
 import pytest
 
 from faults.manual.steps import MESH_CLUSTER, PLAIN_CLUSTER, assert_not_run, assert_secured, start_secured_cluster
@@ -85,11 +83,13 @@ def test_secure_federation_then_the_mesh_then_quorum_loss(reader):
     reader.type("troupe kv put before outage\ntroupe kv get -stale before  # => outage", survivor)
     for lost in ("10.0.0.1", "10.0.0.2"):
         reader.host(lost).power_off()
-    [inspect], [export], [recover, verify] = (
-        runbook.blocks("recovery.md", heading) for heading in ("Choose the survivor", "Save its data", "Recover one server")
+    [choose], [recover, start], [new_token] = (
+        runbook.blocks("recovery.md", heading) for heading in ("Choose the survivor", "Recover one server", "Replace the lost servers")
     )
-    stop, start, new_token = re.findall(r"`(systemctl .*?|troupe secure token.*?)`", runbook.section("recovery.md", "Quorum loss"))
-    reader.type(f"{stop}\n{inspect}{export}{recover}{start}\n{verify.strip()}  # => leader\n{new_token}", survivor)
+    start, status = start.splitlines()
+    _, verify = runbook.blocks("reference/recovery.md", "Recover without confirmation")
+    # The status exits with an error while servers are missing.
+    reader.type(f"{choose}{recover}{start}\n{verify.strip()}  # => leader\n{status} || true  # => dc1\n{new_token}", survivor)
     _, join_server = sections("production.md")["Add servers and clients"][0]
     for replacement in ("10.0.0.4", "10.0.0.5"):
         reader.type(join_server, replacement)

@@ -33,9 +33,9 @@ const partition_check = () => [
     "p",
     {},
     h("strong", {}, "First ask each of the other servers for its leader."),
-    " If one names a leader, this is a network partition: repair the network. A recovery would create a second cluster.",
+    " If one has a leader, this is a network partition: repair the network. A recovery would create a second cluster.",
   ),
-  command("curl http://localhost:8500/v1/status/leader"),
+  command("troupe status"),
 ];
 
 const steps = () => [
@@ -70,17 +70,16 @@ const steps = () => [
       ". Prefer one that says ",
       code("Complete: yes"),
       ".",
-      command("troupe data-dir inspect /var/lib/troupe"),
+      command("troupe data-dir recover -dry-run /var/lib/troupe"),
     ),
-    h("li", {}, "Save its data.", command("troupe data-dir export /var/lib/troupe survivor.snap")),
     h(
       "li",
       {},
       "On that survivor only, recover and start it. It elects itself.",
-      command("runuser -u troupe -- troupe data-dir recover -alone /var/lib/troupe"),
+      command("troupe data-dir recover /var/lib/troupe"),
       command("systemctl start --no-block troupe"),
     ),
-    h("li", {}, "Check it.", command("troupe operator raft list-peers")),
+    h("li", {}, "Check it.", command("troupe status")),
     h(
       "li",
       {},
@@ -90,7 +89,7 @@ const steps = () => [
   ),
   note(
     "To continue with several survivors or with new addresses, see ",
-    code("recovery.md#recover-with-peersjson"),
+    code("reference/recovery.md#recover-with-peersjson"),
     " in the manual.",
   ),
 ];
