@@ -464,7 +464,7 @@ void add_recover_flags(messages::go_flags& flags, recover_options& options) {
            "Move the Raft data to damaged/, so that the server starts as a new one. It keeps its "
            "node ID, certificates and gossip keys. Requires -force.")
       .add("keep-copy", &options.keep_copy,
-           "Let a server start that was refused as a copy, once the original is gone for good.")
+           "Let a server start that was refused as a copy, once the original is permanently gone.")
       .add("serve-outdated", &options.serve_outdated,
            "Let a server that has seen a newer state serve stale reads from its own. Revoked "
            "access may return.")
