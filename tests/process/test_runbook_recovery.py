@@ -12,8 +12,11 @@ from process.test_quorum_loss import files_of, follow
 from support import runbook
 from support.agent import wait_for
 from support.command import command
+from support.problems import problem
 from support.recovery import cluster_id, read_keys, replace_in_place, three_servers, wait_for_keys, wait_until_healthy, write_keys
+from support.replication import rebuild
 from support.sealed import run, sealed_datacenter
+from support.sites import site
 
 pytestmark = pytest.mark.safety
 
@@ -156,6 +159,18 @@ def test_one_server_is_reset_and_then_all_are_rebuilt_from_a_snapshot(agents, tm
         wait_for(lambda each=each: read_keys(each) == keys, 60, what="the snapshot's data")
     wait_until_healthy(one)
     assert cluster_id(one) != identity
+
+
+def test_an_agent_follows_empty_servers_once_they_are_accepted(agents, tmp_path):
+    dc1 = site(agents, "dc1")
+    server = dc1.server("-node-id=00000000-0000-0000-0000-000000000001", config={"disposable_data": False})
+    client = dc1.client(config={"performance": {"rpc_hold_timeout": "200ms"}})
+    write_keys(client, ["old"])
+    rebuild(server, f"-retry-join=127.0.0.1:{client.ports['serf_lan']}")
+    keys = write_keys(server, ["new"])
+    problem(client, "cluster_refused")
+    follow(GUIDE, "Accept a cluster", server, tmp_path)
+    wait_for(lambda: read_keys(client) == keys, 30, what="the client to follow")
 
 
 def secured_with_a_snapshot(agents, folder):
