@@ -98,7 +98,7 @@ constexpr kind kinds[] = {
     {"state_behind", agent, "It refuses their stale reads, so that nothing revoked returns",
      "Restore the quorum, or run `troupe operator cluster forget` at each agent whose reads fail."},
     {"incomplete_logs", agent, "They cannot elect a leader",
-     "Stop all servers, and run `troupe data-dir recover -alone` on{}. See "
+     "Stop all servers, and run `troupe data-dir recover -force` on{}. See "
      "recovery.md#quorum-loss.",
      5s},
     {"node_conflict", agent, "The newcomer's services and checks are not registered",
@@ -203,8 +203,8 @@ constexpr std::pair<std::string_view, std::string_view> remedies[] = {
     {"limit", "Reduce the load, or raise that limit. See reference/limits.md."},
     {"needs_servers", "Turn it off until the servers run troupe. See migration.md."},
     {"seen_state_marker",
-     "Restore the quorum. To accept that revoked access may return, stop the server and delete "
-     "seen-state.newer in its data directory."},
+     "Restore the quorum. To accept that revoked access may return, stop the server and run "
+     "`troupe data-dir recover -serve-outdated DIR`."},
     {"server_service",
      "Start that server, or register the service elsewhere. If both are gone for good, run `troupe "
      "force-leave -prune{}`."},
