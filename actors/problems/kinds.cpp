@@ -176,12 +176,18 @@ static_assert(std::ranges::all_of(condition_kinds, [](std::string_view name) {
 
 // Reports carry only the name, so that an agent cannot choose the command that an operator pastes.
 constexpr std::pair<std::string_view, std::string_view> remedies[] = {
+    {"address",
+     "Restore the address, or restart the agent to use the new one. If its configuration names "
+     "the address, change that first. See agent.md#join-a-cluster."},
     {"advertise",
      "Check that the others can reach its advertise_addr on the gossip port, and its load. See "
      "agent.md#join-a-cluster."},
     {"agent_token",
      "Give the agent a token with node:write for its name: `troupe acl set-agent-token agent "
      "SECRET`. See acls.md#agent-tokens."},
+    {"bootstrap",
+     "Start as many servers as bootstrap_expect says, with one value for it, and check retry_join "
+     "and their gossip and RPC ports. See troubleshooting.md#a-new-cluster-does-not-form."},
     {"consul_quorum",
      "Start or reconnect a majority of the servers that `troupe operator raft list-peers -stale` "
      "lists."},
@@ -202,6 +208,7 @@ constexpr std::pair<std::string_view, std::string_view> remedies[] = {
      "and UDP on the gossip port. See agent.md#join-a-cluster."},
     {"limit", "Reduce the load, or raise that limit. See reference/limits.md."},
     {"needs_servers", "Turn it off until the servers run troupe. See migration.md."},
+    {"new_server", "Run `troupe status` on a server that is in the cluster."},
     {"seen_state_marker",
      "Restore the quorum. To accept that revoked access may return, stop the server and run "
      "`troupe data-dir recover -serve-outdated DIR`."},

@@ -21,7 +21,8 @@ def start_server(agents, number, *flags, joins=None, **more):
 
 def wait_for_one_cluster(*servers):
     def is_formed():
-        views = [each.get("/v1/operator/raft/configuration?stale").json()["Servers"] for each in servers]
+        responses = [each.get("/v1/operator/raft/configuration?stale") for each in servers]
+        views = [each.json()["Servers"] if each.status == 200 else [] for each in responses]
         leaders = {each.get("/v1/status/leader").json() for each in servers}
         return len(leaders) == 1 and "" not in leaders and all(sum(one["Voter"] for one in view) == len(servers) for view in views)
 
@@ -113,6 +114,6 @@ def test_a_dev_server_yields_to_a_younger_regular_cluster(agents):
     dev.wait_for_leader()
     regular = agents("-node=b")
     assert regular.put("/v1/kv/k", "v").json() is True
-    assert dev.put(f"/v1/agent/join/{gossip_address(regular)}").status == 200
+    assert regular.put(f"/v1/agent/join/{gossip_address(dev)}").status == 200
     wait_for_one_cluster(dev, regular)
     assert dev.get("/v1/kv/k?raw").text == "v"
