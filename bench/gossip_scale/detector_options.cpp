@@ -137,6 +137,7 @@ void detector_options::declare(messages::go_flags& flags) {
     flags.add(times[i].name, &times_[i], times[i].help);
   for (std::size_t i = 0; i < switches_.size(); ++i)
     flags.add(switches[i].name, &switches_[i], switches[i].help);
+  flags.add("damp-returns", &ignored_, "no effect; accepted for the scripts of earlier releases");
 }
 
 result<void> detector_options::apply(swim_settings& into) const {

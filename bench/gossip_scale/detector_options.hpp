@@ -27,6 +27,7 @@ class detector_options {
   std::vector<std::optional<std::string>> numbers_;
   std::vector<std::optional<std::chrono::nanoseconds>> times_;
   std::vector<std::optional<bool>> switches_;
+  std::optional<bool> ignored_;
 };
 
 }  // namespace troupe::gossip_scale

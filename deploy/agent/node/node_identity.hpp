@@ -25,11 +25,11 @@ std::string random_uuid();
 // The node's row of the catalog, without indexes.
 messages::Node catalog_node(const agent_config& config, const std::string& id);
 
-// The node as a member of the LAN pool, and as one of the WAN pool.
 // Whether it is a -dev server that may give up its cluster for another. One with a snapshot would
 // only import that again.
 bool may_yield(const agent_config& config);
 
+// The node as a member of the LAN pool, and as one of the WAN pool.
 messages::Member lan_member(const agent_config& config, const std::string& id);
 messages::Member wan_member(const agent_config& config, const std::string& id);
 
