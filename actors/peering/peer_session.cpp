@@ -64,7 +64,7 @@ m::result<void> peer_session::admit(const m::PeerPosition& from) {
   const auto why =
       "cluster " + m::history_text(decode_position(from).of) +
       " is a copy or an older state of the peered one. If that is gone and this lasts, "
-      "run `troupe operator cluster adopt` in its replacement";
+      "run `troupe operator cluster accept` in its replacement";
   static log_limit limit;
   if (limit.may_tell())
     log::warn("peering: refused a connection: peer={} error={}", core_.stored().name(), why);

@@ -33,7 +33,7 @@ std::string tolerance_text(std::size_t reachable, std::size_t voters) {
 // These only warn: a lost quorum shows as no_leader.
 void add_quorum(const m::DatacenterStatus& status, const std::string& own_node,
                 std::size_t expected_voters, std::vector<std::string> departed,
-                problem_set& found) {
+                bool has_lost_voters, problem_set& found) {
   std::size_t voters = 0;
   std::size_t reachable = 0;
   for (const auto& server : status.servers()) {
@@ -59,6 +59,11 @@ void add_quorum(const m::DatacenterStatus& status, const std::string& own_node,
         {"redundancy", warning,
          fmt::format("Only {} of {} expected servers vote", voters, expected),
          departed.empty() ? "" : fmt::format("Failed or left: {}", fmt::join(departed, ", "))}));
+  else if (voters == 1 && has_lost_voters)
+    found.push_back(make_problem({.kind = "redundancy",
+                                  .severity = warning,
+                                  .title = "Only one server votes since the quorum recovery",
+                                  .remedy = "lost_voters"}));
   for (auto& each : found) {
     each.set_impact(tolerance_text(reachable, voters));
     for (const auto& name : departed)  // autopilot's state lists a removed server a little longer
@@ -112,9 +117,10 @@ void add_backup(const m::DatacenterStatus& status, problem_set& found) {
 }  // namespace
 
 problem_set server_problems(const m::DatacenterStatus& status, const std::string& own_node,
-                            std::size_t expected_voters, std::vector<std::string> departed) {
+                            std::size_t expected_voters, std::vector<std::string> departed,
+                            bool has_lost_voters) {
   problem_set found;
-  add_quorum(status, own_node, expected_voters, std::move(departed), found);
+  add_quorum(status, own_node, expected_voters, std::move(departed), has_lost_voters, found);
   add_versions(status, found);
   add_backup(status, found);
   return found;

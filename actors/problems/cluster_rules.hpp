@@ -16,9 +16,11 @@
 namespace troupe::actors::problems {
 
 // Unreachable servers, lost redundancy, mixed versions and backups, as seen from `own_node`.
-// `departed` names the servers that have failed or left in gossip.
+// `departed` names the servers that have failed or left in gossip. `has_lost_voters`: a quorum
+// recovery has left only one.
 problem_set server_problems(const m::DatacenterStatus& status, const std::string& own_node,
-                            std::size_t expected_voters, std::vector<std::string> departed = {});
+                            std::size_t expected_voters, std::vector<std::string> departed = {},
+                            bool has_lost_voters = false);
 problem_set autopilot_problems(const m::AutopilotState& state);
 problem_set feature_level_problems(const m::RaftStatus& own);
 problem_set datacenter_problems(const std::string& name, const m::result<m::RaftStatus>& probe);

@@ -77,7 +77,8 @@ constexpr kind kinds[] = {
      "Check the disk of its data directory. See "
      "troubleshooting.md#writes-are-slow-or-the-leader-keeps-changing."},
     {"cluster_conflict", agent, "Each has its own data, and a new agent may choose either",
-     "To keep this cluster only, run `troupe operator cluster discard{}`. To keep both, see "
+     "Run `troupe operator cluster accept` on a server of the one to keep. It first lists what the "
+     "other would lose. To keep both, see "
      "troubleshooting.md#two-clusters."},
     {"cluster_refused", agent, "Their requests fail, and they serve only what they have cached",
      "If the cluster that runs is the right one, check its ACLs and intentions, and run `troupe "
@@ -91,10 +92,12 @@ constexpr kind kinds[] = {
      "troubleshooting.md#two-clusters.",
      10s},
     {"diverged_servers", agent, "Each serves its own data at its API, and to new agents",
-     "Stop the one with an old or copied disk, and empty its data directory. See "
+     "Stop the one with an old or copied disk. Move its data directory aside, since it may hold "
+     "the "
+     "only copy of some writes. See "
      "troubleshooting.md#rolled-back-disks."},
     {"rollback", agent, "Later writes are lost, including revocations",
-     "Repeat them, then run `troupe operator cluster adopt` in{}."},
+     "Repeat them, then run `troupe operator cluster accept` in{}."},
     {"state_behind", agent, "It refuses their stale reads, so that nothing revoked returns",
      "Restore the quorum, or run `troupe operator cluster forget` at each agent whose reads fail."},
     {"incomplete_logs", agent, "They cannot elect a leader",
@@ -149,7 +152,8 @@ constexpr kind kinds[] = {
     {"file_descriptors", agent, "Connections and checks fail once all are in use",
      "Raise the limit, or find who holds them. See troubleshooting.md#too-many-open-files."},
     {"damaged_data", agent, "Unless an operator discarded it, the disk may be failing",
-     "Read reason.txt under damaged/ in the data directory, then delete that folder. See "
+     "Read reason.txt under damaged/ in the data directory. That folder may hold the only copy of "
+     "some writes, so move it elsewhere, and delete it only once nothing is missing. See "
      "troubleshooting.md#damaged-data."},
     {"state_diverged", agent_log, "Reads may return wrong data",
      "A server that a majority contradicts repairs itself. Otherwise see "
@@ -207,8 +211,19 @@ constexpr std::pair<std::string_view, std::string_view> remedies[] = {
      "Gossip finds no live server. Start the servers, or check retry_join, the gossip key, and TCP "
      "and UDP on the gossip port. See agent.md#join-a-cluster."},
     {"limit", "Reduce the load, or raise that limit. See reference/limits.md."},
+    {"lost_voters",
+     "Add two servers. To stay with one, delete the file lost-voters in its data directory."},
     {"needs_servers", "Turn it off until the servers run troupe. See migration.md."},
     {"new_server", "Run `troupe status` on a server that is in the cluster."},
+    {"other_is_newer",
+     "To keep the newer one, run `troupe operator cluster accept` on{}, or on another of its "
+     "servers. If it is a stray copy, see troubleshooting.md#two-clusters."},
+    {"other_is_newer_but_down",
+     "To keep the newer one, start its other servers. If that recovery was a mistake, see "
+     "troubleshooting.md#two-clusters."},
+    {"other_is_older",
+     "To keep the newer one, run `troupe operator cluster accept` on{}. It first lists what the "
+     "other would lose. See troubleshooting.md#two-clusters."},
     {"seen_state_marker",
      "Restore the quorum. To accept that revoked access may return, stop the server and run "
      "`troupe data-dir recover -serve-outdated DIR`."},

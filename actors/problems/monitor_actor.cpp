@@ -17,6 +17,7 @@
 #include "actors/problems/list_actor.hpp"
 #include "actors/problems/list_request.hpp"
 #include "actors/problems/problem_list.hpp"
+#include "actors/problems/restore_reader.hpp"
 #include "actors/runtime/knowledge.hpp"
 #include "actors/runtime/outside.hpp"
 #include "actors/runtime/own_request.hpp"
@@ -70,6 +71,9 @@ class monitor_state {
 
   void on_tick() {
     self_->delayed_send(self_, tick_interval, m::ProblemTick{});
+    if (needs_.state != nullptr)
+      restore_notice_ = hold_conditions(restore_conditions(*needs_.state, needs_.leads->history(),
+                                                           needs_.datacenter, now().wall));
     read_conditions();
     send_report();
     if (!is_server() && unreported_since_)
@@ -215,7 +219,8 @@ class monitor_state {
   void poll_cluster() {
     check<m::DatacenterStatus>(
         "the servers", poll_interval, m::DatacenterStatusQuery{}, [this](const auto& status) {
-          return server_problems(status, needs_.node, needs_.expected_voters, departed_servers_);
+          return server_problems(status, needs_.node, needs_.expected_voters, departed_servers_,
+                                 needs_.has_lost_voters && needs_.has_lost_voters());
         });
     check<m::RaftStatus>("the upgrade", poll_interval, m::RaftStatusQuery{},
                          feature_level_problems);
@@ -318,6 +323,7 @@ class monitor_state {
   problem_sources own_;
   problem_sources cluster_;
   held_conditions idle_features_;
+  held_conditions restore_notice_;
   bool has_news_ = true;
   problem_set lasting_;    // of own_
   problem_set announced_;  // the same, without those that the servers must confirm

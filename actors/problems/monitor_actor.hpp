@@ -35,6 +35,7 @@ struct monitor_needs {
   std::shared_ptr<const latest<actors::bootstrap_wait>> bootstrap_wait = {};
   std::function<std::vector<std::string>()> datacenters = {};  // unset: it has no WAN pool
   std::size_t expected_voters = 0;
+  std::function<bool()> has_lost_voters = {};  // a recovery has left it as the only voter
   bool has_mesh = false;
   bool has_peering = false;
 };

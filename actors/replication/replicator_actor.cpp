@@ -55,6 +55,18 @@ nanoseconds retry_pause(int failures) {
   return 1s * (1 << std::min(failures - 1, doublings_max));
 }
 
+bool involves_consul(std::uint64_t followed_id, std::uint64_t source_id) {
+  return followed_id == consul::consul_cluster_id || source_id == consul::consul_cluster_id;
+}
+
+// Consul's servers do not have `operator cluster accept`.
+std::string resume_command(const std::string& source, std::uint64_t followed_id,
+                           std::uint64_t source_id) {
+  return involves_consul(followed_id, source_id)
+             ? fmt::format("\"troupe operator replication resume -source={}\"", source)
+             : "\"troupe operator cluster accept\" in " + source;
+}
+
 struct replicator_state {
   static constexpr const char* name = "replicator";
   std::shared_ptr<replicator> logic;
@@ -330,10 +342,8 @@ void replicator::on_checked(std::uint64_t source_id, std::uint64_t followed_id) 
     }
     if (!was_stopped || stop_logged_at_ + log_repeat_interval <= now()) {
       stop_logged_at_ = now();
-      log::error(
-          "replication: {} is stopped: {}. Once it has its data, run \"troupe operator "
-          "replication resume -source={}\"",
-          label(), stop_reason(), needs_.source);
+      log::error("replication: {} is stopped: {}. Once it has its data, run {}", label(),
+                 stop_reason(), resume_command(needs_.source, followed_id_, source_id_));
     }
   } else if (was_stopped) {
     log::info("replication: {} resumes with cluster {}", label(), m::cluster_id_text(source_id_));
@@ -344,7 +354,7 @@ void replicator::on_checked(std::uint64_t source_id, std::uint64_t followed_id) 
 }
 
 std::string replicator::stop_reason() const {
-  if (followed_id_ == consul::consul_cluster_id || source_id_ == consul::consul_cluster_id)
+  if (involves_consul(followed_id_, source_id_))
     return fmt::format("the servers of {} have switched between Consul and troupe", needs_.source);
   return fmt::format("{} was rebuilt: its cluster ID changed from {} to {}", needs_.source,
                      m::cluster_id_text(followed_id_), m::cluster_id_text(source_id_));

@@ -42,6 +42,14 @@ std::uint64_t recovery_nonce(const RaftConfiguration& servers, std::int64_t unix
   return sum;
 }
 
+bool has_several_voters(const RaftConfiguration& configuration) {
+  return std::ranges::count(configuration.servers(), false, &messages::RaftServer::non_voter) > 1;
+}
+
+std::filesystem::path lost_voters_marker(const std::filesystem::path& directory) {
+  return directory / "lost-voters";
+}
+
 }  // namespace
 
 RaftConfiguration latest_configuration(const server_storage& server) {
@@ -77,9 +85,7 @@ result<void> recover_quorum(const data_directory& directory, server_storage& ser
                                                   recovery_nonce(servers, unix_now_ms));
   if (!is_repeated)
     identity.recovery_index = last + 1;
-  identity.has_other_voters = std::ranges::count_if(servers.servers(), [](const auto& one) {
-                                return !one.non_voter();
-                              }) > 1;
+  identity.has_other_voters = has_several_voters(servers);
   const auto former = latest_configuration(server);
   copy_node_names(former, servers);
   servers.set_feature_level(former.feature_level());
@@ -96,10 +102,28 @@ result<void> recover_quorum(const data_directory& directory, server_storage& ser
   messages::HardState hard_state;
   hard_state.set_term(std::max(entry.term(), server.log->hard_state().term() + 1));
 
+  if (!identity.has_other_voters && has_several_voters(former)) {
+    if (auto written = write_durably(lost_voters_marker(directory.path()), ""); !written)
+      return written;
+  }
   if (auto written = write_cluster_identity(directory.cluster_identity(), identity); !written)
     return written;
   server.identity = identity;
   return server.log->append(entries, hard_state);
+}
+
+bool check_lost_voters(const std::filesystem::path& directory,
+                       const std::filesystem::path& identity_file) {
+  std::error_code error;
+  if (!std::filesystem::exists(lost_voters_marker(directory), error))
+    return false;
+  const auto identity = parse_cluster_identity(read_small_file(identity_file));
+  if (!identity)  // the server has been reset, and has not joined a cluster yet
+    return false;
+  if (identity->generation != 0 && !identity->has_other_voters)
+    return true;
+  std::filesystem::remove(lost_voters_marker(directory), error);
+  return false;
 }
 
 }  // namespace troupe::storage

@@ -20,4 +20,9 @@ messages::result<void> recover_quorum(const data_directory& directory, server_st
                                       messages::RaftConfiguration servers,
                                       std::int64_t unix_now_ms);
 
+// Whether a recovery has reduced several voters to this one, and none has been added since. The
+// empty file lost-voters records that; this removes it once it is outdated.
+bool check_lost_voters(const std::filesystem::path& directory,
+                       const std::filesystem::path& identity_file);
+
 }  // namespace troupe::storage

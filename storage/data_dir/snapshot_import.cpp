@@ -55,12 +55,12 @@ result<void> apply_unlogged(state_machine& machine, LogEntry::Kind kind, result<
 }
 
 result<void> restore_unlogged(state_machine& machine, archive_reader& file,
-                              std::int64_t unix_now_ns) {
+                              std::int64_t unix_now_ns, std::string_view id) {
   messages::Command command;
   auto& step = *command.mutable_restore();
   step.mutable_begin();
   for (std::uint64_t pieces = 0;; ++pieces) {
-    step.set_id("import");
+    step.set_id(std::string(id));
     auto applied = apply_unlogged(machine, LogEntry::COMMAND, to_log(command));
     if (!applied || step.has_finish())
       return applied;
@@ -110,7 +110,7 @@ result<bool> reset_pending_import(const data_directory& directory) {
 
 result<void> import_snapshot(const data_directory& directory, archive_reader& file,
                              const messages::RaftServer& self, std::uint64_t cluster_id,
-                             std::int64_t unix_now_ns) {
+                             std::int64_t unix_now_ns, bool is_from_consul) {
   const auto server = open_server_storage(directory);
   if (!server)
     return server.error();
@@ -124,7 +124,8 @@ result<void> import_snapshot(const data_directory& directory, archive_reader& fi
   if (done)
     done = apply_unlogged(machine, LogEntry::COMMAND, to_log(identify));
   if (done)
-    done = restore_unlogged(machine, file, unix_now_ns);
+    done = restore_unlogged(machine, file, unix_now_ns,
+                            is_from_consul ? migration_restore_id : "import");
   if (done)
     done = start_log_after_state(*server);
   if (done)  // the commit point

@@ -78,8 +78,8 @@ def test_a_client_notices_a_rollback(agents, tmp_path, case):
     wait_for(lambda: instances(client, "lost") == 0 and authorized(client) is False, 20, what="refetched caches")
     wait_for(lambda: instances(server, "late") == 1, 20, what="the registration")
     assert server.put(f"/v1/agent/join/127.0.0.1:{client.ports['serf_lan']}").status == 200
-    assert "operator cluster adopt" in problem(server, "rollback")["NextStep"]
-    assert run(client, "operator cluster adopt").returncode == 0
+    assert "operator cluster accept" in problem(server, "rollback")["NextStep"]
+    assert run(client, "operator cluster accept").returncode == 0
     all_clear(client)
 
 
@@ -192,7 +192,7 @@ def test_a_new_node_id_ends_the_memory(agents, new_id):
     all_clear(production)
 
 
-@pytest.mark.parametrize("command", ["adopt", "forget"])
+@pytest.mark.parametrize("command", ["accept", "adopt", "forget"])
 def test_a_deny_survives_a_restart_beside_an_empty_cluster_and_the_status_names_it(agents, command):
     dc1 = site(agents, "dc1")
     server, client = dc1.server(), dc1.client(config=SHORT_HOLD)

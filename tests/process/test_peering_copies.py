@@ -34,7 +34,7 @@ def test_a_copy_replaces_the_dialer_only_after_an_adoption(agents, tmp_path):
 
     def is_refused():
         assert imports(west, "east") == {"old", "new"}
-        return "cluster adopt" in str(read(copy, "west"))
+        return "cluster accept" in str(read(copy, "west"))
 
     wait_for(is_refused, 40, 0.05, what="the refusal")
     east.kill()

@@ -121,7 +121,8 @@ def test_acl_changes_cost_only_their_difference_and_a_lost_token_removes_nothing
     assert status.returncode == 2 and "lacks permission" in status.stdout and has_logged(secondary, "lacks permission")
 
 
-def test_a_rebuilt_source_cannot_push_its_emptiness(agents):
+@pytest.mark.parametrize("choice", [0, 1], ids=["accept", "resume"])
+def test_a_rebuilt_source_cannot_push_its_emptiness(agents, choice):
     push = [{"datacenter": "dc2", "prefix": "config/", "direction": "to"}]
     source = site(agents, "dc1").server(config={"replicate": push, "acl": acls(initial_management=ROOT, replication=KEYS_ONLY)})
     destination = site(agents, "dc2").server(f"-retry-join-wan={wan_address(source)}", config={"acl": acls(initial_management=ROOT)})
@@ -134,11 +135,12 @@ def test_a_rebuilt_source_cannot_push_its_emptiness(agents):
     rebuild(source)
     wait_for(lambda: run(source, "join", "-wan", wan_address(destination)).returncode == 0, what="the join")
     wait_for(lambda: replicators(source)["kv"].get("PendingRemovals") == 1, seconds=40, what="the stop")
-    [resume] = runbook.blocks("multi-datacenter.md", "A rebuilt source")
-    refused = run(source, resume.removeprefix("troupe "))
-    assert refused.returncode == 1 and "-force" in refused.stderr
+    commands = [block.removeprefix("troupe ") for block in runbook.blocks("multi-datacenter.md", "A rebuilt source")]
+    for each in commands:
+        refused = run(source, each)
+        assert refused.returncode == 1 and "-force" in refused.stderr
     assert keys(destination, "config/") == ["config/a"]
-    assert run(source, resume.removeprefix("troupe "), "-force").returncode == 0
+    assert run(source, commands[choice], "-force").returncode == 0
     wait_for(lambda: not keys(destination, "config/"), seconds=20, what="the accepted removal")
 
 

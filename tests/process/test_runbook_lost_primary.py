@@ -64,7 +64,7 @@ class Federation:
         self.step("Start new servers", 1)
         wait_for_state(self.secondary, "stopped")
         assert "dc1 was rebuilt: its cluster ID changed" in self.step("Start new servers", 2)
-        assert has_logged(self.secondary, "operator replication resume -source=dc1")
+        assert has_logged(self.secondary, '"troupe operator cluster accept" in dc1')
         assert gauge(self.secondary, "leader_replication_kv_stopped") == 1
 
     def wait_for_removals(self, **expected):

@@ -41,9 +41,12 @@ def recover_copy(agents, three, data, name="copy", keeps_id=False):
 
 
 def discard_other(server):
-    """With the command that the status names."""
-    *words, cluster = problem(server, "cluster_conflict")["NextStep"].split("`")[1].split()
-    done = run(server, " ".join(words[1:]), cluster)
+    """With the command that the status names, unless the other is a later recovery."""
+    found = problem(server, "cluster_conflict")
+    if "The other is newer" in found["Title"]:
+        done = run(server, "operator cluster discard", "-force", found["Subject"])
+    else:
+        done = run(server, found["NextStep"].split("`")[1].removeprefix("troupe "), "-force")
     assert done.returncode == 0, done.stderr
 
 
@@ -211,7 +214,7 @@ def test_the_operator_chooses_between_a_recovered_server_and_a_returning_majorit
     all_clear(three.client)
 
 
-def test_a_peers_json_on_one_follower_is_undone_by_the_named_command(agents):
+def test_a_peers_json_on_one_follower_is_undone_by_a_discard(agents):
     three = three_servers(agents)
     follower = three.servers[three.follower()]
     follower.stop()

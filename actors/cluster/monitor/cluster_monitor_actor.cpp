@@ -380,7 +380,7 @@ class cluster_monitor_state {
     is_discarded_ = !request.dry_run();
     if (is_discarded_)  // after the response has left
       self_->delayed_send(self_, discard_delay, request.successor());
-    return m::ClusterDiscarded();
+    return describe_own_log(with_);
   }
 
   pointer self_;

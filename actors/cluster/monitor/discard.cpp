@@ -1,8 +1,11 @@
 #include "actors/cluster/monitor/discard.hpp"
 
+#include <algorithm>
 #include <chrono>
+#include <map>
 #include <memory>
 #include <optional>
+#include <set>
 #include <utility>
 #include <vector>
 
@@ -17,6 +20,118 @@
 namespace troupe::actors::cluster_monitor {
 
 namespace {
+
+constexpr std::chrono::seconds discard_timeout{4};
+
+std::string discard_failure(const std::string& node, const caf::error& why) {
+  return "server " + node + ": " + text_of(why) +
+         (from_caf(why).code == m::errc::forbidden
+              ? ". Use a token with operator:write in both clusters"
+              : ". Try again") +
+         ", or see recovery.md#reuse-a-server-of-another-cluster";
+}
+
+// The token alone, so that this server's identity grants nothing in the other cluster.
+m::DiscardCluster relayed_discard(const std::string& token, m::history_id other,
+                                  m::history_id own) {
+  m::DiscardCluster request;
+  request.mutable_context()->set_token(token);
+  request.set_cluster(m::history_text(other));
+  request.set_dry_run(true);
+  set_position(*request.mutable_successor(), {own.cluster, own.generation, 0});
+  return request;
+}
+
+// The servers in their Raft configurations that are missing from the survey.
+std::set<std::string> unreachable_servers(const server_survey& survey,
+                                          const surveyed_list& servers) {
+  std::set<std::string> names;
+  for (const auto* server : servers) {
+    for (const auto& each : server->status.configuration().servers()) {
+      if (each.id() != survey.own.id && !survey.is_configured(each.id()) &&
+          std::ranges::count(survey.others, each.id(), &surveyed_server::id) == 0)
+        names.insert(each.node().empty() ? each.address() : each.node());
+    }
+  }
+  return names;
+}
+
+// Asks the servers of all other clusters whether they accept the token, and where their logs end.
+class discard_preview : public std::enable_shared_from_this<discard_preview> {
+ public:
+  discard_preview(cluster_monitor_actor::base& self, const dependencies& with)
+      : self_(self),
+        with_(with),
+        own_{with.server->history(), with.recovery_index},
+        response_(self.make_response_promise<m::ClusterDiscarded>()) {}
+
+  caf::result<m::ClusterDiscarded> start(const server_survey& survey, const std::string& token) {
+    for (const auto& [id, servers] : survey.foreign()) {
+      auto& cluster = clusters_[id];
+      cluster.last_index = last_log_index(servers);
+      for (const auto& name : unreachable_servers(survey, servers))
+        cluster.shown.add_unreachable_servers(name);
+      for (const auto* server : servers)
+        ask(*server, relayed_discard(token, id, own_.id), cluster);
+    }
+    on_response();
+    return response_;
+  }
+
+ private:
+  struct other_cluster {
+    m::OtherCluster shown;
+    std::uint64_t last_index = 0;
+    std::uint64_t recovery_index = 0;  // the lowest of its servers'
+  };
+
+  void ask(const surveyed_server& server, m::DiscardCluster request, other_cluster& cluster) {
+    const auto link = with_.servers->find({server.id});
+    if (!link)
+      return cluster.shown.add_unreachable_servers(server.node);
+    cluster.shown.add_servers(server.node);
+    ++missing_;
+    self_.request(caf::actor_cast<caf::actor>(link->router), discard_timeout, std::move(request))
+        .then(
+            [job = shared_from_this(), &cluster](const m::ClusterDiscarded& log) {
+              cluster.last_index = std::max(cluster.last_index, log.applied_index());
+              if (cluster.recovery_index == 0 ||
+                  (log.recovery_index() != 0 && log.recovery_index() < cluster.recovery_index))
+                cluster.recovery_index = log.recovery_index();
+              job->on_response();
+            },
+            [job = shared_from_this(), &cluster, node = server.node](const caf::error& why) {
+              cluster.shown.set_error(discard_failure(node, why));
+              job->on_response();
+            });
+  }
+
+  void on_response() {
+    if (--missing_ > 0)
+      return;
+    m::ClusterDiscarded preview;
+    preview.set_datacenter(with_.datacenter);
+    preview.set_cluster_id(m::cluster_id_text(own_.id.cluster));
+    for (const auto& [id, cluster] : clusters_) {
+      const auto fork = fork_index(own_, {id, cluster.recovery_index});
+      const auto shared = fork == 0 ? 0 : std::min(fork - 1, cluster.last_index);
+      auto& shown = *preview.add_others() = cluster.shown;
+      shown.set_id(m::history_text(id));
+      shown.set_later_recovery(history::is_later_recovery(id, own_.id));
+      shown.set_unrelated(id.cluster != own_.id.cluster);
+      shown.set_lost_writes(cluster.last_index - shared);
+      shown.set_upper_bound(fork == 0);
+    }
+    response_.deliver(std::move(preview));
+  }
+
+  cluster_monitor_actor::base& self_;
+  const dependencies& with_;
+  recovered_history own_;
+  caf::typed_response_promise<m::ClusterDiscarded> response_;
+  std::map<m::history_id, other_cluster> clusters_;
+  std::size_t missing_ = 1;  // start() counts as one
+};
 
 class discard_request : public std::enable_shared_from_this<discard_request> {
  public:
@@ -41,11 +156,7 @@ class discard_request : public std::enable_shared_from_this<discard_request> {
       self_.request(caf::actor_cast<caf::actor>(link.router), caf::infinite, request_)
           .then([job = shared_from_this()](const m::ClusterDiscarded&) { job->on_response(); },
                 [job = shared_from_this(), node = link.server.node()](const caf::error& why) {
-                  job->failure_ = "server " + node + ": " + text_of(why) +
-                                  (from_caf(why).code == m::errc::forbidden
-                                       ? ". Use a token with operator:write in both clusters"
-                                       : ". Try again") +
-                                  ", or see recovery.md#reuse-a-server-of-another-cluster";
+                  job->failure_ = discard_failure(node, why);
                   job->on_response();
                 });
     }
@@ -65,7 +176,6 @@ class discard_request : public std::enable_shared_from_this<discard_request> {
 
   // Agents reject an adoption beside which they have seen their own cluster live.
   void adopt_once_stopped() {
-    constexpr std::chrono::seconds stop_timeout{4};
     const auto stopped = [job = shared_from_this()] {
       if (--job->missing_ == 0)
         job->adopt();
@@ -73,7 +183,7 @@ class discard_request : public std::enable_shared_from_this<discard_request> {
     request_.set_dry_run(true);
     missing_ = servers_.size();
     for (const auto& link : servers_) {
-      self_.request(caf::actor_cast<caf::actor>(link.router), stop_timeout, request_)
+      self_.request(caf::actor_cast<caf::actor>(link.router), discard_timeout, request_)
           .then([stopped](const m::ClusterDiscarded&) { stopped(); },
                 [stopped](const caf::error&) { stopped(); });
     }
@@ -87,7 +197,7 @@ class discard_request : public std::enable_shared_from_this<discard_request> {
               [job = shared_from_this()](const caf::error& why) {
                 job->fail(
                     "the servers were discarded, but their agents wait for `troupe operator "
-                    "cluster adopt`: " +
+                    "cluster accept`: " +
                     text_of(why));
               });
   }
@@ -120,30 +230,42 @@ caf::result<m::ClusterDiscarded> discard_cluster(cluster_monitor_actor::base& se
     const auto leader = with.server->leader();
     return to_caf({m::errc::not_leader, leader ? *leader : ""});
   }
+  const auto& token = request.context().token();
+  if (request.dry_run())
+    return std::make_shared<discard_preview>(self, with)->start(survey, token);
   const auto own = with.server->history();
   if (request.cluster() == m::history_text(own))
     return to_caf({m::errc::bad_request,
                    "that is this agent's own cluster: run this on a server of the one to keep"});
+  m::history_id discarded;
   std::vector<link::server_link> servers;
   for (const auto& other : survey.others) {
     if (!survey.is_foreign(other) || m::history_text(other.history()) != request.cluster())
       continue;
+    discarded = other.history();
     if (auto link = with.servers->find({other.id}))
       servers.push_back(*std::move(link));
   }
   if (servers.empty())
     return to_caf({m::errc::bad_request, "no server of cluster " + m::go_quote(request.cluster()) +
                                              " responds; `troupe status` lists other clusters"});
+  if (history::is_later_recovery(discarded, own) && !request.force())
+    return to_caf({m::errc::conflict,
+                   "that cluster is newer: a later recovery of this one. To keep it, run `troupe "
+                   "operator cluster accept` on " +
+                       servers.front().server.node() + ". Discarding it needs -force (?force)"});
   if (survey.own.status.configuration().feature_level() <= m::compatible_feature_level)
     return to_caf(m::needs_finalized_upgrade());
-  // The token alone, so that this server's identity grants nothing there.
-  m::RequestContext context;
-  context.set_token(request.context().token());
-  *request.mutable_context() = std::move(context);
-  set_position(*request.mutable_successor(), {own.cluster, own.generation, 0});
   return std::make_shared<discard_request>(self, with.raft_peer, std::move(servers),
-                                           std::move(request))
+                                           relayed_discard(token, discarded, own))
       ->start();
+}
+
+m::ClusterDiscarded describe_own_log(const dependencies& with) {
+  m::ClusterDiscarded log;
+  log.set_applied_index(with.server->facts().log.index);
+  log.set_recovery_index(with.recovery_index);
+  return log;
 }
 
 }  // namespace troupe::actors::cluster_monitor

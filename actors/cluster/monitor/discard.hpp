@@ -1,4 +1,4 @@
-// The leader's part in `operator cluster discard`.
+// The leader's part in `operator cluster accept` and `discard`.
 #pragma once
 
 #include <caf/typed_event_based_actor.hpp>
@@ -10,10 +10,14 @@
 namespace troupe::actors::cluster_monitor {
 
 // Changes nothing unless every responding server of that cluster accepts the caller's token. Then
-// it adopts the own cluster, so that their agents follow. `with` lives as long as `self`.
+// it adopts the own cluster, so that their agents follow. A dry run describes all other clusters.
+// `with` lives as long as `self`.
 caf::result<m::ClusterDiscarded> discard_cluster(cluster_monitor_actor::base& self,
                                                  const dependencies& with,
                                                  const server_survey& survey,
                                                  m::DiscardCluster request);
+
+// A server's response to the leader that discards it.
+m::ClusterDiscarded describe_own_log(const dependencies& with);
 
 }  // namespace troupe::actors::cluster_monitor

@@ -1,9 +1,11 @@
 #include "actors/cluster/monitor/server_survey.hpp"
 
 #include <algorithm>
-#include <map>
+#include <chrono>
+#include <ctime>
 #include <tuple>
 
+#include <fmt/chrono.h>
 #include <fmt/format.h>
 
 #include "actors/runtime/seen_state.hpp"
@@ -12,8 +14,6 @@
 namespace troupe::actors::cluster_monitor {
 
 namespace {
-
-using surveyed_list = std::vector<const surveyed_server*>;
 
 std::ptrdiff_t configured_voters(const server_survey& survey) {
   return std::ranges::count(survey.own.status.configuration().servers(), false,
@@ -31,21 +31,46 @@ surveyed_list responding_voters(const server_survey& survey) {
   return voters;
 }
 
+// The claim is the time of the last bootstrap, recovery, restore or adoption.
+std::string history_summary(const surveyed_list& servers) {
+  std::uint64_t claim = 0;
+  for (const auto* server : servers)
+    claim = std::max(claim, server->report().claim);
+  const std::time_t seconds = std::chrono::milliseconds(claim) / std::chrono::seconds(1);
+  return fmt::format(
+      "{} log entries, and was formed, recovered, restored or accepted at {}",
+      last_log_index(servers),
+      claim > 1 ? fmt::format("{:%F %T} UTC", fmt::gmtime(seconds)) : "an unknown time");
+}
+
 condition conflict_with(const surveyed_server& own, const surveyed_list& servers) {
-  const auto theirs = messages::history_text(servers.front()->history());
+  const auto other = servers.front()->history();
+  const auto theirs = messages::history_text(other);
   std::vector<std::string> names;
-  bool is_live = false;
-  for (const auto* server : servers) {
+  for (const auto* server : servers)
     names.push_back(server->node);
-    is_live = is_live || server->report().is_live();
+  const auto live =
+      std::ranges::find_if(servers, [](const auto* one) { return one->report().is_live(); });
+  const bool is_live = live != servers.end();
+  condition found{"cluster_conflict", theirs,
+                  fmt::format("Cluster {} shares the gossip pool with this one, {}", theirs,
+                              messages::history_text(own.history())),
+                  fmt::format("It has {} leader. Its servers: {}", is_live ? "a" : "no",
+                              fmt::join(names, ", ")),
+                  is_live};
+  if (history::is_later_recovery(other, own.history())) {
+    found.title += ". The other is newer: a later recovery of this one";
+    found.remedy = is_live ? "other_is_newer" : "other_is_newer_but_down";
+    found.argument = is_live ? (*live)->node : "";
+  } else if (history::is_later_recovery(own.history(), other)) {
+    found.title += ". This one is newer: a later recovery of the other";
+    found.remedy = "other_is_older";
+    found.argument = own.node;
+  } else {
+    found.cause += fmt::format(". It has {}. This one has {}", history_summary(servers),
+                               history_summary({&own}));
   }
-  std::ranges::sort(names);
-  return {"cluster_conflict", theirs,
-          fmt::format("Cluster {} shares the gossip pool with this one, {}", theirs,
-                      messages::history_text(own.history())),
-          fmt::format("It has {} leader. Its servers: {}", is_live ? "a" : "no",
-                      fmt::join(names, ", ")),
-          is_live};
+  return found;
 }
 
 // As after a restore of files that were copied from running servers.
@@ -99,15 +124,22 @@ bool server_survey::is_voter(const std::string& id) const {
                              [&](const auto& one) { return one.id() == id && !one.non_voter(); });
 }
 
-std::vector<condition> server_survey::conditions() const {
-  std::map<messages::history_id, surveyed_list> foreign;
+std::map<messages::history_id, surveyed_list> server_survey::foreign() const {
+  std::map<messages::history_id, surveyed_list> clusters;
   for (const auto& other : others) {
     if (is_foreign(other))
-      foreign[other.history()].push_back(&other);
+      clusters[other.history()].push_back(&other);
   }
+  for (auto& [id, servers] : clusters)
+    std::ranges::sort(servers, {}, &surveyed_server::node);
+  return clusters;
+}
+
+std::vector<condition> server_survey::conditions() const {
+  const auto clusters = foreign();
   std::vector<condition> found;
-  found.reserve(foreign.size());
-  for (const auto& [id, servers] : foreign)
+  found.reserve(clusters.size());
+  for (const auto& [id, servers] : clusters)
     found.push_back(conflict_with(own, servers));
   if (auto blocked = incomplete_logs(*this))
     found.push_back(*std::move(blocked));
@@ -145,6 +177,25 @@ std::string server_survey::successor_with_space() const {
       return voter->id;
   }
   return {};
+}
+
+std::uint64_t last_log_index(const surveyed_list& servers) {
+  std::uint64_t last = 0;
+  for (const auto* server : servers)
+    last = std::max(last, server->status.last_log_index());
+  return last;
+}
+
+std::uint64_t fork_index(const recovered_history& one, const recovered_history& other) {
+  if (one.id.cluster != other.id.cluster)
+    return 0;
+  const auto ones = messages::recoveries(one.id.generation);
+  const auto others = messages::recoveries(other.id.generation);
+  if (ones == others)
+    return std::min(one.recovery_index, other.recovery_index);
+  if (ones == others + 1)
+    return one.recovery_index;
+  return others == ones + 1 ? other.recovery_index : 0;
 }
 
 }  // namespace troupe::actors::cluster_monitor

@@ -1,6 +1,8 @@
 // What a server concludes from the Raft status of the servers in its pool. Pure.
 #pragma once
 
+#include <cstdint>
+#include <map>
 #include <string>
 #include <vector>
 
@@ -22,12 +24,16 @@ struct surveyed_server {
   }
 };
 
+using surveyed_list = std::vector<const surveyed_server*>;
+
 struct server_survey {
   surveyed_server own;
   std::vector<surveyed_server> others;  // that responded
 
   history::role role() const;
   bool is_foreign(const surveyed_server& other) const;
+  // The servers of each other cluster, sorted by name.
+  std::map<messages::history_id, surveyed_list> foreign() const;
   bool is_configured(const std::string& id) const;
   bool is_voter(const std::string& id) const;
   std::vector<condition> conditions() const;
@@ -38,5 +44,17 @@ struct server_survey {
   // For a leader that is low on space; empty: none.
   std::string successor_with_space() const;
 };
+
+std::uint64_t last_log_index(const surveyed_list& servers);
+
+// A history, and the index of the entry with which its last recovery began; 0: unknown.
+struct recovered_history {
+  messages::history_id id;
+  std::uint64_t recovery_index = 0;
+};
+
+// The index of the first entry that the two logs do not share; 0: unknown. It is an estimate,
+// because a recovery also keeps entries that the former quorum may have overwritten.
+std::uint64_t fork_index(const recovered_history& one, const recovered_history& other);
 
 }  // namespace troupe::actors::cluster_monitor

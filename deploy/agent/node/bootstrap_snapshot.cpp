@@ -14,6 +14,7 @@
 #include "deploy/agent/node/restart.hpp"
 #include "messages/error_reason.hpp"
 #include "messages/network/host_port.hpp"
+#include "storage/consul_snapshot/convert.hpp"
 #include "storage/data_dir/snapshot_import.hpp"
 
 namespace troupe::agent {
@@ -65,8 +66,9 @@ result<storage::server_storage> import_and_open(const storage::data_directory& d
   self.set_address(messages::host_port(config.advertise_addr, std::to_string(config.ports.server)));
   auto done = storage::request_import(directory);
   if (done)
-    done = storage::import_snapshot(directory, file, self, actors::random_seed() | 1U,
-                                    actors::unix_now_ns());
+    done = storage::import_snapshot(
+        directory, file, self, actors::random_seed() | 1U, actors::unix_now_ns(),
+        storage::consul::is_snapshot(config.source.bootstrap_snapshot().path()));
   if (!done)
     return failure{done.error().code, "bootstrap_snapshot: " + done.error().detail};
   return storage::open_server_storage(directory);

@@ -4,6 +4,7 @@
 #include "deploy/agent/node/host_conditions.hpp"
 #include "deploy/agent/node/node_parts.hpp"
 #include "deploy/agent/node/own_addresses.hpp"
+#include "storage/data_dir/quorum_recovery.hpp"
 
 namespace troupe::agent {
 
@@ -19,10 +20,13 @@ void agent_actors::start_problem_monitor() {
     }
     return found;
   };
+  const auto lost_voters = std::make_shared<std::atomic<bool>>(false);
   const auto examine =
-      [validities, node = config.node_name, addresses = address_watch(config),
+      [validities, lost_voters, directory = data.directory->path(),
+       identity = data.directory->cluster_identity(), node = config.node_name, addresses = address_watch(config),
        data_dir = data.temporary ? std::filesystem::path() : data.directory->path(),
        damaged = data.directory->damaged(), held = std::make_shared<actors::held_conditions>()] {
+        *lost_voters = storage::check_lost_voters(directory, identity);
         auto found = host_conditions(node, data_dir, damaged);
         std::ranges::move(actors::problems::certificate_conditions(
                               validities(), actors::problems::unix_time(actors::unix_now_ns())),
@@ -57,6 +61,7 @@ void agent_actors::start_problem_monitor() {
                      .bootstrap_wait = view.bootstrap_wait,
                      .datacenters = rpc.other_servers().expected_datacenters,
                      .expected_voters = static_cast<std::uint32_t>(config.bootstrap_expect),
+                     .has_lost_voters = [lost_voters] { return lost_voters->load(); },
                      .has_mesh = config.connect.enabled,
                      .has_peering = server.peering_claim != nullptr}));
   host.add_handler<actors::answerer::problem_monitor>(monitor);

@@ -1,4 +1,6 @@
 // config read, list, write, delete, copy: configuration entries.
+#include "gateway/cli/commands/config_commands.hpp"
+
 #include <algorithm>
 #include <array>
 #include <optional>
@@ -253,6 +255,12 @@ int copy_all_entries(command_context& ctx) {
     return *done;
   if (source.empty() || !ctx.flags.rest().empty())
     return ctx.usage_error("Error: name the datacenter to copy from with -source");
+  return copy_config_entries(ctx, source);
+}
+
+}  // namespace
+
+int copy_config_entries(const command_context& ctx, const std::string& source) {
   auto left = entries_to_copy(ctx.client, source);
   if (!left)
     return failed_request(ctx, "Error reading the config entries of " + source, left.error());
@@ -272,8 +280,6 @@ int copy_all_entries(command_context& ctx) {
       fmt::format("Copied {} of {} config entries from {}\n", total - left->size(), total, source));
   return left->empty() ? 0 : 1;
 }
-
-}  // namespace
 
 std::vector<command> config_commands() {
   return {

@@ -174,4 +174,15 @@ int kv_import(command_context& ctx) {
   return write_all(ctx.client, *entries, prefix, ctx);
 }
 
+int copy_keys(const command_context& ctx, const std::string& source, const std::string& prefix) {
+  const auto doing = "Error reading the keys of " + source;
+  const auto found = ctx.client.expect<std::vector<KvEntry>>(
+      "GET", key_path(prefix), {{"recurse", ""}, {"dc", source}}, {}, {200, 404});
+  if (!found)
+    return failed_request(ctx, doing, found.error());
+  if (found->is_filtered)
+    return ctx.fail(doing + ": ACLs hide some from this token");
+  return write_all(ctx.client, found->value, {}, ctx);
+}
+
 }  // namespace troupe::gateway::cli

@@ -18,4 +18,7 @@ messages::result<std::vector<messages::KvEntry>> parse_exported_entries(const st
 // and the rest is written all the same.
 int kv_import(command_context& ctx);
 
+// Imports the keys under a prefix from another datacenter. Returns the exit code.
+int copy_keys(const command_context& ctx, const std::string& source, const std::string& prefix);
+
 }  // namespace troupe::gateway::cli

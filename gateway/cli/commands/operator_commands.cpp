@@ -318,67 +318,10 @@ int state(command_context& ctx) {
   return 0;
 }
 
-int adopt_cluster(command_context& ctx) {
-  if (const auto done = ctx.parse())
-    return *done;
-  if (!ctx.flags.rest().empty())
-    return ctx.usage_error("Error: this command takes no arguments");
-  if (const auto response = ctx.client.expect("PUT", "/v1/operator/cluster/adopt"); !response)
-    return failed_request(ctx, "Error adopting the cluster", response.error());
-  ctx.out("Adopted the cluster: agents whose own cluster is down now follow it\n");
-  return 0;
-}
-
-int discard_cluster(command_context& ctx) {
-  if (const auto done = ctx.parse())
-    return *done;
-  if (ctx.flags.rest().size() != 1)
-    return ctx.usage_error("Error: expected one argument, the cluster to discard");
-  const auto& cluster = ctx.flags.rest().front();
-  const auto response =
-      ctx.client.expect("PUT", "/v1/operator/cluster/discard", {{"cluster", cluster}});
-  if (!response)
-    return failed_request(ctx, "Error discarding the cluster", response.error());
-  ctx.out("Discarded cluster " + cluster +
-          ": its responding servers move their data to damaged/, and join this one.\nRepeat "
-          "this for a server that was down, once it runs.\nTheir "
-          "configuration now applies here, including any acl.tokens.initial_management.\n");
-  return 0;
-}
-
-int forget_cluster(command_context& ctx) {
-  if (const auto done = ctx.parse())
-    return *done;
-  if (!ctx.flags.rest().empty())
-    return ctx.usage_error("Error: this command takes no arguments");
-  if (const auto response = ctx.client.expect("PUT", "/v1/agent/cluster/forget"); !response)
-    return failed_request(
-        ctx, "Error forgetting the cluster (in an outage, use the agent_recovery token)",
-        response.error());
-  ctx.out("This agent now accepts the state of the next server that responds\n");
-  return 0;
-}
-
 }  // namespace
 
 std::vector<command> operator_commands() {
   return {
-      {"operator cluster adopt", "Make agents accept a rebuilt cluster", "[options]",
-       "Agents that knew an earlier cluster treat a new one as an outage until it is restored from "
-       "a snapshot. This makes them accept it without one. It changes no data, so first write the "
-       "intentions, tokens and keys that applications need.",
-       "$0 operator cluster adopt", adopt_cluster},
-      {"operator cluster discard", "Give up a second cluster in the gossip pool",
-       "[options] CLUSTER",
-       "Run it on the cluster to keep. The servers of CLUSTER, which `$0 status` names, set their "
-       "data aside and join this cluster, and their agents follow. The token needs operator:write "
-       "in both clusters.",
-       "$0 operator cluster discard 5d41402abc4b2a77", discard_cluster},
-      {"operator cluster forget", "Make one agent accept an older state or another cluster",
-       "[options]",
-       "The agent forgets which cluster it follows and what it has seen of it. Revoked tokens and "
-       "intentions may then work again there. The token needs agent:write.",
-       "$0 operator cluster forget", forget_cluster},
       {"operator raft list-peers", "List the Raft peers", "[options]",
        "Lists the servers in the Raft configuration and how far each trails the leader. Use -stale "
        "if the cluster has no leader.",

@@ -10,6 +10,7 @@
 #include "gateway/cli/api_client.hpp"
 #include "gateway/cli/attention.hpp"
 #include "gateway/cli/command_context.hpp"
+#include "gateway/cli/commands/replicators.hpp"
 #include "gateway/cli/json_text.hpp"
 #include "gateway/cli/output_format.hpp"
 #include "gateway/cli/table.hpp"
@@ -21,41 +22,10 @@ namespace json = boost::json;
 
 namespace {
 
-constexpr const char* replication_path = "/v1/operator/replication";
-
-std::string replicator_name(const json::object& row) {
-  const auto prefix = text_at(row, "Prefix");
-  return text_at(row, "Kind") + (prefix.empty() ? "" : " " + prefix);
-}
-
 std::string replicator_lag(const json::object& row) {
   const auto* found = row.if_contains("LagSeconds");
   boost::system::error_code ignored;
   return fmt::format("{:.1f}s", found == nullptr ? 0.0 : found->to_number<double>(ignored));
-}
-
-// A line for each, after a line break.
-std::string removal_names(const json::object& row) {
-  const auto names = strings_in(row, "PendingRemovalNames");
-  std::string lines;
-  for (const auto& name : names)
-    lines += "\n    " + name;
-  if (!names.empty() && std::to_string(names.size()) != number_at(row, "PendingRemovals"))
-    lines += "\n    ...";
-  return lines;
-}
-
-// Empty: resuming removes nothing.
-std::string loss_on_resume(const json::object& row) {
-  if (!row.contains("PendingRemovals"))
-    return "what resuming removes is not known yet";
-  const auto count = number_at(row, "PendingRemovals");
-  if (count == "0")
-    return {};
-  if (text_at(row, "Kind") == "ca")
-    return "resuming changes the trust domain";
-  return fmt::format("resuming removes {} item{} from {}{}", count, count == "1" ? "" : "s",
-                     text_at(row, "Destination"), removal_names(row));
 }
 
 std::string replicator_notes(const json::object& row) {
@@ -102,20 +72,6 @@ int show_replication(command_context& ctx) {
   else
     ctx.out(rows.size() == 1 ? "This datacenter has no replicators\n" : table(rows) + notes);
   return is_healthy ? 0 : 2;
-}
-
-// `ids`: the source's new cluster ID, by destination.
-int accept_source(const api_client& client, const std::string& source,
-                  const std::map<std::string, std::string>& ids, const terminal& with) {
-  for (const auto& [destination, id] : ids) {
-    const auto path = fmt::format("{}/source/{}", replication_path, escape(source, false));
-    const auto response = client.expect("PUT", path, {{"cluster-id", id}, {"dc", destination}});
-    if (!response)
-      return failed_request(with, "Error resuming replication to " + destination, response.error());
-    with.out(fmt::format("Replication from {} to {} resumes with cluster {}\n", source, destination,
-                         id));
-  }
-  return 0;
 }
 
 // Each replicator notices a new cluster on its own, and then compares both sides. It stays "ok"
@@ -179,10 +135,7 @@ int resume_replication(command_context& ctx) {
     // One that has not noticed the new cluster yet resumes as well.
     if (const auto loss = loss_on_resume(row); !loss.empty())
       losses += fmt::format("  {}: {}\n", replicator_name(row), loss);
-    if (const auto error = text_at(row, "LastErrorMessage");
-        !row.contains("PendingRemovals") && text_at(row, "State") != "ok" && !error.empty() &&
-        error != text_at(row, "StopReason"))
-      failures += fmt::format("  {} fails: {}\n", replicator_name(row), error);
+    failures += comparison_failure(row);
   }
   ctx.err(failures);
   if (ids.empty())
@@ -209,7 +162,8 @@ std::vector<command> replication_commands() {
       {"operator replication resume", "Resume replication from a rebuilt datacenter", "[options]",
        "Replicators stop when their source has a new cluster ID. This accepts the new\n"
        "ID, and the replicas then follow the rebuilt source. Without -force it\n"
-       "refuses if that would remove data or change the trust domain.",
+       "refuses if that would remove data or change the trust domain. In the source,\n"
+       "`$0 operator cluster accept` does this for all datacenters.",
        "$0 operator replication resume -source=dc1", resume_replication},
   };
 }

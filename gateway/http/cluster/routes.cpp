@@ -3,6 +3,7 @@
 #include "gateway/http/cluster/replication.hpp"
 #include "gateway/http/cluster/status.hpp"
 #include "gateway/http/cluster/upgrade.hpp"
+#include "gateway/http/read_options.hpp"
 #include "gateway/http/route_table.hpp"
 #include "messages/cluster/monitor.pb.h"
 #include "messages/problems/problems.pb.h"
@@ -36,12 +37,22 @@ struct cluster_discard {
   static constexpr auto ask = target::router;
   static m::result<message> parse(api_request& http) {
     const std::string_view cluster = http.value("cluster");
-    if (cluster.empty() || cluster.find_first_not_of("0123456789abcdef-") != std::string_view::npos)
+    const auto is_dry_run = parse_switch(http, "dry-run");
+    const auto is_forced = parse_switch(http, "force");
+    if (!is_dry_run || !is_forced)
+      return is_dry_run ? is_forced.error() : is_dry_run.error();
+    if (*is_dry_run && !cluster.empty())
+      return m::failure{m::errc::bad_request, "?dry-run lists all other clusters: omit ?cluster"};
+    if ((cluster.empty() && !*is_dry_run) ||
+        cluster.find_first_not_of("0123456789abcdef-") != std::string_view::npos)
       return m::failure{m::errc::bad_request,
                         "?cluster must be the ID of a cluster that `troupe status` lists"};
     auto request = write_request<message>(http);
-    if (request)
-      request->set_cluster(std::string(cluster));
+    if (!request)
+      return request;
+    request->set_cluster(std::string(cluster));
+    request->set_dry_run(*is_dry_run);
+    request->set_force(*is_forced);
     return request;
   }
   static api_response render(reply& done, const api_request& http) {

@@ -73,7 +73,7 @@ def roll_back(run, node, fault):
         with losing_writes(run, servers), killed(run, servers):
             for server in servers:
                 return_to_image(server)
-    wait_until_listed(node, "rollback")
+    wait_until_listed(node, "rollback", Subject=node.datacenter)
     retry(servers, "PUT", "/v1/operator/cluster/adopt")
 
 

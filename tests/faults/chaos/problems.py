@@ -13,11 +13,12 @@ from support.problems import PATH, list_when, problem
 LASTING_SECONDS = 9
 PROBE_SECONDS = 15
 PROBE_GAP_SECONDS = 5  # after a longer one, nothing says that it kept failing
+INTENDED_IDS = ("service_check/retiring/", "rollback/restore/")
 
 
 def is_intended(found):
-    """The clients of invariant 2 are denied on purpose, and fail instances."""
-    return (found["Kind"] == "traffic" and found["Title"].endswith("are denied")) or found["ID"] == "service_check/retiring/"
+    """The clients of invariant 2 are denied on purpose, and fail instances. The notice of a restore lasts an hour."""
+    return (found["Kind"] == "traffic" and found["Title"].endswith("are denied")) or found["ID"] in INTENDED_IDS
 
 
 def watchers(node, history):

@@ -121,7 +121,7 @@ COMMANDS = {
     "operator autopilot get-config": texts, "operator autopilot set-config": texts, "operator autopilot state": texts,
     "operator raft list-peers": texts, "operator raft remove-peer": texts, "operator raft transfer-leader": texts,
     "operator upgrade finalize": texts, "operator upgrade status": texts,
-    "operator cluster discard": texts, "operator cluster forget": texts,
+    "operator cluster accept": texts, "operator cluster discard": texts, "operator cluster forget": texts,
     "operator cluster adopt": texts, "operator replication resume": texts, "operator replication status": texts,
     "operator usage instances": texts, "operator usage callers": texts, "operator utilization": texts,
     **{f"peering {name}": texts for name in ("delete", "establish", "exported-services", "generate-token", "list", "read")},

@@ -317,7 +317,7 @@ ROUTES = {
     "/v1/operator/join-token": route(None, "", PUT=bodies.join_token),
     "/v1/operator/join-token/revoke": route(None, "", PUT=lambda f: {"Token": f.word()}),
     "/v1/operator/cluster/adopt": route(None, "dc"),
-    "/v1/operator/cluster/discard": route(None, "dc cluster"),
+    "/v1/operator/cluster/discard": route(None, "dc cluster dry-run force"),
     "/v1/agent/cluster/forget": route(None, "dc"),
     "/v1/operator/upgrade/finalize": route(None, "dc"),
     "/v1/operator/upgrade/status": route(None, "dc"),
