@@ -78,8 +78,7 @@ constexpr kind kinds[] = {
      "troubleshooting.md#writes-are-slow-or-the-leader-keeps-changing."},
     {"cluster_conflict", agent, "Each has its own data, and a new agent may choose either",
      "Run `troupe operator cluster accept` on a server of the one to keep. It first lists what the "
-     "other would lose. To keep both, see "
-     "troubleshooting.md#two-clusters."},
+     "other would lose. To keep both, see troubleshooting.md#two-clusters."},
     {"cluster_refused", agent, "Their requests fail, and they serve only what they have cached",
      "If the cluster that runs is the right one, check its ACLs and intentions, and run `troupe "
      "operator cluster accept` on one of its servers. Otherwise start the former servers, or "
@@ -92,10 +91,8 @@ constexpr kind kinds[] = {
      "troubleshooting.md#two-clusters.",
      10s},
     {"diverged_servers", agent, "Each serves its own data at its API, and to new agents",
-     "Stop the one with an old or copied disk. Move its data directory aside, since it may hold "
-     "the "
-     "only copy of some writes. See "
-     "troubleshooting.md#rolled-back-disks."},
+     "Stop the one with an old or copied disk, and run `troupe data-dir recover -reset DIR`, which "
+     "keeps its data in damaged/. See troubleshooting.md#rolled-back-disks."},
     {"rollback", agent, "Later writes are lost, including revocations",
      "Repeat them, then run `troupe operator cluster accept` in{}."},
     {"state_behind", agent, "It refuses their stale reads, so that nothing revoked returns",
@@ -212,7 +209,7 @@ constexpr std::pair<std::string_view, std::string_view> remedies[] = {
      "and UDP on the gossip port. See agent.md#join-a-cluster."},
     {"limit", "Reduce the load, or raise that limit. See reference/limits.md."},
     {"lost_voters",
-     "Add two servers. To stay with one, delete the file lost-voters in its data directory."},
+     "Add two servers. To stay with one, run `troupe data-dir recover -stay-alone DIR` on it."},
     {"needs_servers", "Turn it off until the servers run troupe. See migration.md."},
     {"new_server", "Run `troupe status` on a server that is in the cluster."},
     {"other_is_newer",

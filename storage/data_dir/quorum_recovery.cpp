@@ -112,6 +112,13 @@ result<void> recover_quorum(const data_directory& directory, server_storage& ser
   return server.log->append(entries, hard_state);
 }
 
+std::int64_t last_write_ms(const log_view& log) {
+  if (log.last_index() < log.first_index())
+    return 0;
+  const auto last = log.entries(log.last_index(), 1, 1);
+  return last.empty() ? 0 : last.front().written_at_ms();
+}
+
 bool check_lost_voters(const std::filesystem::path& directory,
                        const std::filesystem::path& identity_file) {
   std::error_code error;

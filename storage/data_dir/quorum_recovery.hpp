@@ -20,6 +20,9 @@ messages::result<void> recover_quorum(const data_directory& directory, server_st
                                       messages::RaftConfiguration servers,
                                       std::int64_t unix_now_ms);
 
+// The time in the last entry, in Unix milliseconds; 0: unknown.
+std::int64_t last_write_ms(const log_view& log);
+
 // Whether a recovery has reduced several voters to this one, and none has been added since. The
 // empty file lost-voters records that; this removes it once it is outdated.
 bool check_lost_voters(const std::filesystem::path& directory,

@@ -42,8 +42,7 @@ std::string remedy_at_start(const messages::failure& why) {
       why,
       "If other servers have a leader, run `troupe data-dir recover -reset` and start again "
       "without -bootstrap: the server refetches its data. Otherwise save what is intact with "
-      "`troupe "
-      "data-dir export -salvage`, and restore that or a backup into a new cluster: see "
+      "`troupe data-dir export -salvage`, and restore that or a backup into a new cluster: see "
       "recovery.md#lost-disk in the manual.");
 }
 

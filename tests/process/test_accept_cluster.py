@@ -216,9 +216,10 @@ def test_the_last_voter_of_several_is_listed_until_servers_are_added(agents, tmp
         survivor.start()
         found = problem(survivor, "redundancy", Title="Only one server votes since the quorum recovery", Severity="warning")
         survivor.stop()
-    marker = survivor.data_dir / re.search(r"delete the file (\S+)", found["NextStep"])[1]
-    shutil.move(marker, tmp_path / "marker")
+    marker = survivor.data_dir / "lost-voters"
+    shutil.copy(marker, tmp_path / "marker")
     survivor.start()
+    assert run_offline(*re.search("`troupe (.*) DIR`", found["NextStep"])[1].split(), str(survivor.data_dir)).returncode == 0
     assert survivor.put("/v1/catalog/deregister", {"Node": "dc1-s2"}).status == 200
     all_clear(survivor)
 

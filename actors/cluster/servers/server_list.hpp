@@ -35,7 +35,7 @@ struct server_member {
   std::string version = {};    // troupe's; empty before 0.12.0
   bool dev = false;            // started with -dev, since 0.14.0
   std::uint16_t gossip_port = 0;
-  bool has_expired = false;    // reaped after reconnect_timeout, without a leave
+  bool has_expired = false;  // reaped after reconnect_timeout, without a leave
 
   messages::RaftServer as_raft_server() const;
 };

@@ -153,8 +153,8 @@ messages::failure copy_check::refuse(const std::string& holder) {
           fmt::format("this data directory is a copy or a former disk of the server that was found "
                       "running at {}. To keep this one instead, stop that server for good and "
                       "run `troupe data-dir recover -keep-copy {}`. Otherwise open it with -drill, "
-                      "or join with an empty data "
-                      "directory and another node_name. See troubleshooting.md#cloned-nodes",
+                      "or join with an empty data directory and another node_name. See "
+                      "troubleshooting.md#cloned-nodes",
                       holder, file_.parent_path().string())};
 }
 

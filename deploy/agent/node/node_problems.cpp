@@ -23,7 +23,8 @@ void agent_actors::start_problem_monitor() {
   const auto lost_voters = std::make_shared<std::atomic<bool>>(false);
   const auto examine =
       [validities, lost_voters, directory = data.directory->path(),
-       identity = data.directory->cluster_identity(), node = config.node_name, addresses = address_watch(config),
+       identity = data.directory->cluster_identity(), node = config.node_name,
+       addresses = address_watch(config),
        data_dir = data.temporary ? std::filesystem::path() : data.directory->path(),
        damaged = data.directory->damaged(), held = std::make_shared<actors::held_conditions>()] {
         *lost_voters = storage::check_lost_voters(directory, identity);

@@ -19,7 +19,6 @@
 #include "deploy/agent/node/node_parts.hpp"
 #include "deploy/agent/node/peers_file.hpp"
 #include "deploy/agent/node/restart.hpp"
-#include "messages/limits/raft.hpp"
 #include "messages/network/host_port.hpp"
 #include "storage/data_dir/damaged_files.hpp"
 #include "storage/data_dir/data_directory.hpp"
@@ -64,14 +63,6 @@ result<void> recover_if_moved(const storage::data_directory& directory,
   own->set_address(messages::host_port(config.advertise_addr, std::to_string(config.ports.server)));
   return storage::recover_quorum(directory, server, std::move(configuration),
                                  actors::unix_now_ns() / 1'000'000);
-}
-
-// 0: the log holds no entry.
-std::uint64_t last_entry_time(const storage::log_view& log) {
-  if (log.last_index() < log.first_index())
-    return 0;
-  const auto last = log.entries(log.last_index(), 1, messages::limits::raft_bytes_per_message_max);
-  return last.empty() ? 0 : static_cast<std::uint64_t>(last.front().written_at_ms());
 }
 
 }  // namespace
@@ -148,7 +139,7 @@ result<void> node_data::open_state(const node_security& security) {
       .set(static_cast<double>(storage::count_damaged_copies(*directory)));
   storage = {opened->log, opened->machine};
   cluster = opened->identity;
-  last_write_ms = last_entry_time(storage.log->view());
+  last_write_ms = static_cast<std::uint64_t>(storage::last_write_ms(storage.log->view()));
   // Until the cluster monitor has looked for a later recovery.
   view.leads.set_abstains(cluster.has_other_voters && storage.log->view().last_index().value > 0);
   if (!temporary)
