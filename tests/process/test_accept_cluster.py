@@ -6,6 +6,7 @@ import signal
 
 import pytest
 
+from process.test_consul_snapshots import MANAGEMENT, SAMPLE
 from process.test_runbook_lost_primary import REPLICATION, Federation
 from support.access import DENY, ROOT, ask, made, run, token_for
 from support.agent import wait_for
@@ -117,7 +118,7 @@ def test_a_server_of_the_other_cluster_that_is_down_is_named(agents):
     assert kept.put(f"/v1/agent/join/127.0.0.1:{three.ports['serf_lan']}").status == 200
     list_when(kept, lambda found: "Its servers: s1, s2." in str(found))
     assert re.search(r"only partly accepted.*\n  server s3 of cluster \w+ is unreachable", accept(kept, "-force", code=1))
-    assert has_set_data_aside(three.servers["s1"]) and has_set_data_aside(three.servers["s2"])
+    wait_for(lambda: all(has_set_data_aside(three.servers[name]) for name in ("s1", "s2")), 30, what="the responding servers")
 
 
 def lose_primary(federation, *flags):
@@ -201,6 +202,14 @@ def test_a_restore_that_may_undo_revocations_is_listed_until_it_is_accepted(agen
         assert "`troupe operator cluster accept` in dc1" in problem(server, "rollback", Severity="warning")["NextStep"]
         accept(server)
     all_clear(server)
+
+
+def test_a_start_from_a_consul_snapshot_is_no_rollback(agents):
+    server = agents(f"-bootstrap-snapshot={SAMPLE}", config=DENY)
+    server.stop()
+    server.start()
+    found = list_when(server, lambda found: all(each["Kind"] != "unchecked" for each in found["Problems"]), token=MANAGEMENT)
+    assert "rollback" not in str(found)
 
 
 @pytest.mark.long

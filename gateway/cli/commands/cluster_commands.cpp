@@ -96,7 +96,7 @@ std::vector<command> cluster_commands() {
        "[options]",
        "Run it on a server of the cluster to keep, after a rebuild, a restore, a rollback or a "
        "split. The servers of other clusters in the gossip pool set their data aside and join, "
-       "agents follow, a rollback notice ends, and the replicators that stopped because this "
+       "agents follow, a rollback notice is cleared, and the replicators that stopped because this "
        "cluster is new resume in every datacenter.\n\n"
        "It first lists what would be lost, and then changes nothing without -force. It never "
        "discards a later recovery of this cluster. It exits with 1 unless every step is done, and "

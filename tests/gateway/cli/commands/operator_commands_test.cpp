@@ -35,7 +35,7 @@ TEST_F(operator_group, without_a_command_lists_what_there_is_and_fails) {
             "Usage: troupe operator <subcommand> [options] [args]\n\n"
             "  Manage Raft, Autopilot and replication.\n\nSubcommands:\n"
             "    autopilot          Configure Autopilot and show server health\n"
-            "    cluster            Make agents accept a rebuilt cluster\n"
+            "    cluster            Choose a cluster after a rebuild or a split\n"
             "    external-checks    Show the agents that check external nodes\n"
             "    raft               Manage Raft peers and leadership\n"
             "    replication        Monitor and resume replication between datacenters\n"
