@@ -9,7 +9,7 @@ from runner.previous import previous_jobs
 from runner.sanitize import SANITIZERS, sanitize_jobs
 from upgrade.old_release import RELEASES
 
-DEFAULT = "unit process faults gossip conformance acl sweeps under-consul python go official plugged runner".split()
+DEFAULT = "unit process faults lifecycle gossip conformance acl sweeps under-consul python go official plugged runner".split()
 CI = "lint tidy sanitized package roots".split()
 UPGRADES = [f"upgrade-{release}" for release in RELEASES]
 ROOTS = ["debian12", "debian13"]
@@ -43,6 +43,8 @@ LONG_RUNS = {
     "CHAOS_SECONDS": "120",
     "GUARD_RUNS": "20",
 }
+# Lives mostly wait, so their number does not depend on the cores.
+PARALLEL_LIVES = 8
 SIMULATED_CLUSTERS = 5000
 SIMULATED_REQUEST_RUNS = 2000
 SIMULATE_REQUESTS = BUILD / "tests/simulation/requests/simulate_requests"
@@ -70,6 +72,11 @@ def unit(slots, *options):
     return Ctest(section="unit", arguments=["-LE", "sanitized", *options], slots=slots, needs=("build unit_tests",), locks=("load",))
 
 
+def lives(section, *options, **more):
+    common = {"arguments": [TESTS / "lifecycle"], "as_root": True, "workers": PARALLEL_LIVES, "timeout": 1800}
+    return Pytest(section=section, options=options, **common, **more)
+
+
 def default_jobs(slots):
     """The longest start first. The fault tests load the machine, so they come last, beside sections that only wait."""
     half, quarter = max(1, slots // 2), max(1, slots // 4)
@@ -86,6 +93,7 @@ def default_jobs(slots):
         unit(min(CORES, quarter)),
         OfficialTests(section="official", arguments=official, slots=quarter, needs=("build troupe", "prepare official")),
         Pytest(section="acl", arguments=[TESTS / "acl_matrix"], options=not_alone, timeout=600),
+        lives("lifecycle", "-m", "not consul"),
         Pytest(section="sweeps", arguments=[TESTS / "sweeps"], options=not_alone, timeout=900),
         Pytest(section="under-consul", arguments=[TESTS / "under_consul"], options=not_alone, timeout=300),
         Pytest(section="plugged", arguments=[TESTS / "plugged"], timeout=900, **plugged),
@@ -140,6 +148,7 @@ def seeded_jobs(seed):
     environment = LONG_RUNS | {f"{name}_SEED": str(seed) for name in ("PROPERTY", "DAMAGE", "INPUT", "DAY", "HISTORY")}
     environment["CHAOS_SEED"] = environment["GUARD_SEED"] = str(seed * 1000)
     long = {"section": "seeds", "environment": environment, "needs": PROGRAMS, "timeout": 3600, "alone": True}
+    fresh_lives = {"LIFECYCLE_SEED": str(seed * 1000), "LIFECYCLE_RUNS": "20"}
     with_last_release = {"needs": (*PROGRAMS, f"build {list(RELEASES)[-1]}")}
     return [
         *simulation_jobs(seed),
@@ -148,6 +157,7 @@ def seeded_jobs(seed):
         Pytest(**long, detail="guards", arguments=sorted(TESTS.glob("process/*_guards_by_seed.py")), as_root=True, workers=CORES),
         Pytest(**long, detail="day", arguments=[TESTS / "faults/test_day.py"], as_root=True),
         Pytest(**long | with_last_release, detail="chaos", arguments=[TESTS / "faults/test_chaos.py"], as_root=True, workers=CORES),
+        lives("seeds", "-m", "not consul", "-k", "test_life and seed_", detail="lives", environment=fresh_lives, alone=True),
     ]
 
 
@@ -167,11 +177,13 @@ def release_jobs(slots, seed):
         return Pytest(section=section, arguments=[TESTS / path], options=options, alone=True, live=True, **more)
 
     go_tests = (*PROGRAMS, "prepare official")
+    with_consul = [file for file in marked_files("consul") if file.parent.name != "lifecycle"]
     image_tools = (*AGENT_AND_PYTHON, "prepare kubernetes", "install buildah")
     return [
         *(part(f"upgrade-{old}", "upgrade", old, timeout=600, needs=(*AGENT_AND_PYTHON, f"build {old}")) for old in RELEASES),
         *previous_jobs(slots),
-        Pytest(section="consul", arguments=marked_files("consul"), options=("-m", "consul"), timeout=1800, alone=True, needs=go_tests),
+        Pytest(section="consul", arguments=with_consul, options=("-m", "consul"), timeout=1800, alone=True, needs=go_tests),
+        lives("consul", "-m", "consul", detail="lives", alone=True),
         *full_size_jobs(),
         Job(section="full-tidy", arguments=[TESTS / "tidy/clang_tidy", BUILD, "--new"], idle=True, **AFTER_BUILDS),
         *seeded_jobs(seed),

@@ -1,0 +1,1 @@
+from faults.conftest import scratch  # noqa: F401
