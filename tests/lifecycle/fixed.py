@@ -22,10 +22,10 @@ def form(life, layout, **size):
 
 def compose_with_expect_on(life, count):
     """The servers with the setting have the highest node IDs, which are otherwise random."""
-    servers = [life.add(f"server-{n + 1}", "-server", f"-node-id={9 - n}0000000-0000-4000-8000-000000000000") for n in range(3)]
-    for server in servers[:count]:
-        server.flags.append("-bootstrap-expect=3")
-    client = life.add("client-1")
+    servers, (client,) = compose(life, clients=1, expecting=count)
+    for n, server in enumerate(servers):
+        server.flags.append(f"-node-id={9 - n}0000000-0000-4000-8000-000000000000")
+    join(servers[:1], [])
     join([*servers[1:], client], servers[:1])
     life.boot(*servers, client)
     life.serves("all hosts boot")
@@ -78,6 +78,10 @@ def dev_client(life):
     life.serves("all hosts boot")
 
 
+def alive_members(host):
+    return {member["Name"] for member in host.get("/v1/agent/members").json() if member["Status"] == 1}
+
+
 @fixed
 def zone_returns_after_a_recovery(life):
     (survivor, *lost_servers), (client, lost_client) = form(life, ansible)
@@ -86,6 +90,9 @@ def zone_returns_after_a_recovery(life):
     life.expect(lambda: token.works(survivor, "?stale") and not life.traffic.missing_keys(survivor, "stale"), "replication to the survivor")
     life.power_off(*lost_servers, lost_client)
     life.destroy_writes(since=replicated)
+    # No operator is faster than this.
+    for host in (survivor, client):
+        life.expect(lambda host=host: alive_members(host) == {survivor.name, client.name}, f"failure detection at {host.name}")
 
     life.shut_down(survivor)
     peer = {"id": (survivor.data / "node-id").read_text().strip(), "address": f"{survivor.address}:8300", "non_voter": False}
@@ -105,12 +112,18 @@ def zone_returns_after_a_recovery(life):
     life.serves("the zone returns")
 
 
-@fixed
-def image_from_staging(life):
-    (staging,), (builder,) = form(life, compose, servers=1, clients=1, prefix="stage-")
-    life.shut_down(builder)
+def client_from_staging(life):
+    """It has run under a server that no later host can reach."""
+    (staging,), (client,) = form(life, compose, servers=1, clients=1, prefix="stage-")
+    life.shut_down(client)
     life.power_off(staging)
     life.destroy_writes()
+    return client
+
+
+@fixed
+def image_from_staging(life):
+    builder = client_from_staging(life)
     _, (client,) = form(life, compose, clients=1)
     copy = another(life, "client-2", client)
     copy.install_image_of(builder)
@@ -118,18 +131,19 @@ def image_from_staging(life):
     life.serves("the staging client's image boots in production")
 
 
-def recreate_the_only_server(life, server):
-    life.shut_down(server)
-    server.erase()
+def recreate_servers(life, *servers):
+    for server in servers:
+        life.shut_down(server)
+        server.erase()
     life.destroy_writes()
-    life.boot(server)
-    life.serves("the server is recreated empty")
+    life.boot(*servers)
+    life.serves("every server is recreated empty")
 
 
 @fixed
 def server_recreated_without_its_volume(life):
     (server,), _ = form(life, compose, servers=1, clients=1)
-    recreate_the_only_server(life, server)
+    recreate_servers(life, server)
 
 
 @fixed
@@ -146,7 +160,7 @@ def server_recreated_without_its_intentions(life):
     # The empty server cannot know better.
     life.traffic.forbidden["a denied connection is allowed"] = lambda host: host is client and is_allowed(host)
     life.serves("an intention denies a connection")
-    recreate_the_only_server(life, server)
+    recreate_servers(life, server)
 
 
 @fixed

@@ -13,10 +13,11 @@ def join(hosts, servers):
         host.join = [server.address for server in servers]
 
 
-def compose(life, servers=3, clients=2, prefix=""):
-    """Flags only."""
-    flags = ("-server", f"-bootstrap-expect={servers}", "-client=0.0.0.0")
-    servers = [life.add(f"{prefix}server-{n + 1}", *flags) for n in range(servers)]
+def compose(life, servers=3, clients=2, prefix="", expecting=None):
+    """Flags only. The first `expecting` servers have -bootstrap-expect; by default all."""
+    servers = [life.add(f"{prefix}server-{n + 1}", "-server", "-client=0.0.0.0") for n in range(servers)]
+    for server in servers[:expecting]:
+        server.flags.append(f"-bootstrap-expect={len(servers)}")
     clients = [life.add(f"{prefix}client-{n + 1}", "-client=0.0.0.0") for n in range(clients)]
     join(servers + clients, servers)
     return servers, clients

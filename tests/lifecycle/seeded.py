@@ -2,7 +2,7 @@
 
 import random
 
-from lifecycle.fixed import form
+from lifecycle.fixed import client_from_staging, form, recreate_servers
 from lifecycle.layouts import Token, another, ansible, compose, join
 
 EVENTS = 6
@@ -12,15 +12,19 @@ ZONES = 3
 class SeededLife:
     def __init__(self, seed, life):
         self.life, self.random = life, random.Random(seed)
-        self.servers = self.clients = ()
+        self.servers = self.clients = self.staged = None
 
     def run(self):
-        layout = self.random.choice([compose, ansible])
-        self.servers, self.clients = form(self.life, layout, servers=self.random.choice([3, 3, 5]), clients=self.random.choice([2, 3]))
-        if layout is ansible:
+        events = [self.reboot, self.power_cycle, self.outage, self.repeated_outages, self.new_address, self.image, self.recreate]
+        events += [self.zone_outage, self.zone_partition, self.blackout, self.image_from_staging]
+        self.staged = client_from_staging(self.life)
+        size = {"servers": self.random.choice([3, 3, 5]), "clients": self.random.choice([2, 3])}
+        if self.random.random() < 0.5:
+            self.servers, self.clients = form(self.life, ansible, **size)
             Token(self.life).revoke()
-        events = [self.reboot, self.power_cycle, self.outage, self.new_address, self.image, self.recreate]
-        events += [self.zone_outage, self.zone_partition, self.blackout]
+        else:
+            self.servers, self.clients = form(self.life, compose, **size, expecting=self.random.choice([1, 2, None, None]))
+            events.append(self.recreate_all_servers)
         for event in self.random.choices(events, k=EVENTS):
             event()
 
@@ -56,10 +60,15 @@ class SeededLife:
         self.life.boot(host)
         self.life.serves(f"{host.name} loses power and boots")
 
-    def outage(self):
-        self.life.serves(self.stop(host := self.any_host()))
-        self.life.boot(host)
-        self.life.serves(f"{host.name} boots")
+    def outage(self, times=1):
+        host = self.any_host()
+        for _ in range(times):
+            self.life.serves(self.stop(host))
+            self.life.boot(host)
+            self.life.serves(f"{host.name} boots")
+
+    def repeated_outages(self):
+        self.outage(times=4)
 
     def new_address(self):
         stopped = self.stop(host := self.any_host())
@@ -67,12 +76,21 @@ class SeededLife:
         self.life.boot(host)
         self.life.serves(f"{stopped} and boots with a new address")
 
+    def boot_image_of(self, source, *others):
+        self.clients.append(copy := another(self.life, f"client-{len(self.clients) + 1}", self.clients[0]))
+        copy.install_image_of(source)
+        self.life.boot(*others, copy)
+        self.life.serves(f"{copy.name} boots from an image of {source.name}")
+
     def image(self):
         self.life.shut_down(source := self.random.choice(self.clients))
-        self.clients.append(copy := another(self.life, f"client-{len(self.clients) + 1}", source))
-        copy.install_image_of(source)
-        self.life.boot(source, copy)
-        self.life.serves(f"{copy.name} boots from an image of {source.name}")
+        self.boot_image_of(source, source)
+
+    def image_from_staging(self):
+        self.boot_image_of(self.staged)
+
+    def recreate_all_servers(self):
+        recreate_servers(self.life, *self.servers)
 
     def recreate(self):
         self.life.shut_down(host := self.any_host())
