@@ -199,7 +199,9 @@ def test_a_restore_that_may_undo_revocations_is_listed_until_it_is_accepted(agen
     server.stop()
     server.start()  # it reads its state before it serves the list
     if data != "keys":
-        assert "`troupe operator cluster accept` in dc1" in problem(server, "rollback", Severity="warning")["NextStep"]
+        assert (
+            "`troupe operator cluster accept` in dc1" in problem(server, "rollback", ID="rollback//restore", Severity="warning")["NextStep"]
+        )
         accept(server)
     all_clear(server)
 

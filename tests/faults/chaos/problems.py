@@ -13,7 +13,7 @@ from support.problems import PATH, list_when, problem
 LASTING_SECONDS = 9
 PROBE_SECONDS = 15
 PROBE_GAP_SECONDS = 5  # after a longer one, nothing says that it kept failing
-INTENDED_IDS = ("service_check/retiring/", "rollback/restore/")
+INTENDED_IDS = ("service_check/retiring/", "rollback//restore")
 
 
 def is_intended(found):
