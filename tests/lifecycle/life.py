@@ -63,7 +63,7 @@ class Life:
 
     def put(self, host, path, body=None, method="PUT"):
         """An operator's request. It is repeated, since a loaded machine can cause an election at any time."""
-        self.expect(lambda: host.request(method, path, body).status == 200, f"{method} {path} at {host.name}")
+        self.expect(lambda: host.request(method, path, body, timeout=SETUP_SECONDS).status == 200, f"{method} {path} at {host.name}")
 
     # Events
 
@@ -106,7 +106,7 @@ class Life:
         obstacle = self.wait(self.live(), self.event_time + self.rules.limit(step) - time.monotonic())
         self.outcome.seconds[step] = None if obstacle else round(time.monotonic() - self.event_time, 1)
         self.outcome.obstacle = obstacle
-        print(f"{step}: {obstacle or self.outcome.seconds[step]}")
+        print(f"{step}: {'does not serve' if obstacle else f'{self.outcome.seconds[step]} s'}")
         if obstacle and (held := self.rules.holding_back(step)):
             if other := self.wait([host for host in self.live() if host.name not in held], SETUP_SECONDS):
                 self.outcome.faults.append(f"{step}: beyond the exception, {other}")
@@ -120,11 +120,14 @@ class Life:
 
         def is_over():
             nonlocal obstacle
+            previous = obstacle
             exited = next((host for host in self.running() if host.has_exited()), None)
             if exited:
                 obstacle = f"{exited.name} exited with status {exited.process.wait()}: {exited.log.read_text().splitlines()[-1:]}"
             else:
                 obstacle = next(self.obstacles(hosts), "")
+            if obstacle not in ("", previous):
+                print(f"  after {time.monotonic() - self.event_time:.1f} s: {obstacle}")
             return exited or not obstacle
 
         try:
