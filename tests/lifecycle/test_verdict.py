@@ -19,7 +19,7 @@ def test_the_limit_is_consuls_time_and_the_tolerance():
     "rules, troupe, violation",
     [
         (Rules(SERVES), SERVES, None),
-        (Rules(SERVES), STUCK, "does not serve within 45 s (Consul: 5 s): no leader"),
+        (Rules(SERVES), STUCK, "does not serve within 50 s (Consul: 5 s): no leader"),
         (Rules(), STUCK, "does not serve within 180 s: no leader"),
         (Rules(ALLOWS_TOO_MUCH), ALLOWS_TOO_MUCH, "a deleted token works"),
         (Rules(Outcome({"1. another event": 5})), SERVES, "record Consul again"),

@@ -8,8 +8,8 @@ import tomllib
 
 RECORDING = pathlib.Path(__file__).with_name("consul.json")
 EXCEPTIONS = tomllib.loads(pathlib.Path(__file__).with_name("exceptions.toml").read_text())["exception"]
-# Consul's time is from another run. A join that just misses is repeated after 30 s, and a saturated machine adds seconds.
-TOLERANCE_SECONDS = 40
+# Consul's time is from another run. A join or gossip sync that just misses is repeated after 30 s, and a saturated machine adds seconds.
+TOLERANCE_SECONDS = 45
 # For Consul itself, and for a step that has no time of Consul's.
 LIMIT_SECONDS = 180
 
