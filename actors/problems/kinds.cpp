@@ -81,11 +81,13 @@ constexpr kind kinds[] = {
      "other would lose. To keep both, see troubleshooting.md#two-clusters."},
     {"cluster_refused", agent, "Their requests fail, and they serve only what they have cached",
      "If the cluster that runs is the right one, check its ACLs and intentions, and run `troupe "
-     "operator cluster accept` on one of its servers. Otherwise start the former servers, or "
-     "restore a snapshot. See troubleshooting.md#agents-refuse-rebuilt-servers."},
+     "operator cluster accept` on one of its servers. Only if the whole datacenter was rebuilt "
+     "by mistake, start the former servers, or restore a snapshot. See "
+     "troubleshooting.md#agents-refuse-rebuilt-servers."},
     {"cluster_replaced", agent, "What only the former cluster held is not served",
-     "Restore a snapshot if you need that data. `troupe operator cluster accept` in{} ends this "
-     "notice. See troubleshooting.md#agents-refuse-rebuilt-servers."},
+     "If the host was moved here, nothing is lost. If the servers were rebuilt, restore a snapshot "
+     "if you need their data. `troupe operator cluster accept` in{} ends this notice. See "
+     "troubleshooting.md#agents-refuse-rebuilt-servers."},
     {"superseded", agent, "It serves only stale reads until it has joined that cluster",
      "Start a majority of that cluster's servers, or stop all of them to keep this one. See "
      "troubleshooting.md#two-clusters.",
@@ -148,7 +150,7 @@ constexpr kind kinds[] = {
      "Check the space, permissions and mount of the path that the cause names."},
     {"file_descriptors", agent, "Connections and checks fail once all are in use",
      "Raise the limit, or find who holds them. See troubleshooting.md#too-many-open-files."},
-    {"damaged_data", agent, "Unless an operator discarded it, the disk may be failing",
+    {"damaged_data", agent, "It may hold writes that the cluster lacks, or the disk may be failing",
      "Read reason.txt under damaged/ in the data directory. That folder may hold the only copy of "
      "some writes, so move it elsewhere, and delete it only once nothing is missing. See "
      "troubleshooting.md#damaged-data."},
@@ -213,14 +215,19 @@ constexpr std::pair<std::string_view, std::string_view> remedies[] = {
     {"needs_servers", "Turn it off until the servers run troupe. See migration.md."},
     {"new_server", "Run `troupe status` on a server that is in the cluster."},
     {"other_is_newer",
-     "To keep the newer one, run `troupe operator cluster accept` on{}, or on another of its "
-     "servers. If it is a stray copy, see troubleshooting.md#two-clusters."},
+     "If this cluster was down at that recovery, run `troupe operator cluster accept` on{}, which "
+     "first lists what this one would lose. If it kept running, see "
+     "troubleshooting.md#two-clusters."},
     {"other_is_newer_but_down",
      "To keep the newer one, start its other servers. If that recovery was a mistake, see "
      "troubleshooting.md#two-clusters."},
     {"other_is_older",
-     "To keep the newer one, run `troupe operator cluster accept` on{}. It first lists what the "
-     "other would lose. See troubleshooting.md#two-clusters."},
+     "If the other was down at the recovery, run `troupe operator cluster accept` on{}, which "
+     "first lists what the other would lose. If it kept running, see "
+     "troubleshooting.md#two-clusters."},
+    {"refused_older",
+     "Start the servers of the recovered cluster: the one that runs lacks every write since the "
+     "recovery. See troubleshooting.md#two-clusters."},
     {"seen_state_marker",
      "Restore the quorum. To accept that revoked access may return, stop the server and run "
      "`troupe data-dir recover -serve-outdated DIR`."},
@@ -230,6 +237,9 @@ constexpr std::pair<std::string_view, std::string_view> remedies[] = {
     {"service_token",
      "Register it again with a valid token that has service:write. See "
      "acls.md#registering-services."},
+    {"stray_recovery",
+     "To keep the cluster that kept running, run `troupe operator cluster accept` on{}, which "
+     "first lists what the recovered one would lose. See troubleshooting.md#two-clusters."},
     {"task_token",
      "Replace the token of the agent or of the registration, or grant what it lacks. See "
      "acls.md#agent-tokens."},

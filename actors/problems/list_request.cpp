@@ -24,7 +24,7 @@ std::optional<m::Problem> public_cause(const m::Problem& hidden) {
   auto shown = make_problem({.kind = hidden.kind(),
                              .severity = is_behind ? warning : critical,
                              .title = hidden.title(),
-                             .remedy = is_behind ? "seen_state_marker" : ""});
+                             .remedy = hidden.remedy()});
   shown.set_since(hidden.since());
   if (hidden.kind() == "incomplete_logs")
     shown.set_next_step(

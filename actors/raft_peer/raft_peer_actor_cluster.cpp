@@ -152,6 +152,7 @@ void raft_peer_state::describe_cluster(m::RaftStatus& status) const {
   status.set_refilling(core_->is_refilling());
   status.set_cluster_id(needs_->identity.id);
   status.set_generation(needs_->identity.generation);
+  status.set_recovery_index(needs_->identity.recovery_index);
   status.set_cluster_id_committed(needs_->checks->committed_cluster_id != 0);
   status.set_low_on_space(storage::process_disk_reserve().is_low());
   describe_state(*needs_->shared, *status.mutable_state());

@@ -17,6 +17,7 @@
 #include "actors/runtime/state_changes.hpp"
 #include "actors/telemetry/log.hpp"
 #include "messages/cluster/cluster_id.hpp"
+#include "messages/config_entry/definition.hpp"
 #include "messages/failure_text.hpp"
 #include "messages/go_compat/go_quote.hpp"
 
@@ -169,8 +170,7 @@ void replicator::begin_round() {
   if (compares) {
     reset();
     source_state_.reset();
-    pending_removals_ = 0;
-    pending_removal_names_.clear();
+    removals_ = changes_ = {};
     comparing_since_ = now();
   }
   has_response_ = false;
@@ -196,10 +196,8 @@ bool replicator::is_same_history(const m::QueryMeta& meta) {
 
 void replicator::write(std::vector<m::Command> commands, std::function<void()> then) {
   if (is_stopped()) {
-    for (const auto& command : commands) {
-      if (command.kv().verb() == m::KvWrite::DELETE_CAS)
-        note_pending_removal("key " + m::go_quote(command.kv().entry().key()));
-    }
+    for (const auto& command : commands)
+      note_pending(command);
     return then();
   }
   writes_.assign(std::make_move_iterator(commands.begin()),
@@ -208,9 +206,30 @@ void replicator::write(std::vector<m::Command> commands, std::function<void()> t
   write_more();
 }
 
+void replicator::pending_items::add(std::string_view name) {
+  if (++count <= removal_names_max)
+    first_names.emplace_back(name);
+}
+
 void replicator::note_pending_removal(std::string_view name) {
-  if (++pending_removals_ <= removal_names_max)
-    pending_removal_names_.emplace_back(name);
+  removals_.add(name);
+}
+
+// What the replica lacks may have been deleted after the source's snapshot.
+void replicator::note_pending(const m::Command& command) {
+  if (command.has_kv())
+    (command.kv().verb() == m::KvWrite::DELETE_CAS ? removals_ : changes_)
+        .add("key " + m::go_quote(command.kv().entry().key()));
+  if (const auto& entry = command.config_entry_set().entry(); command.has_config_entry_set())
+    changes_.add(
+        fmt::format("{}/{}", m::config_entries::kind_of(entry), m::config_entries::name_of(entry)));
+  const auto& rows = command.acl().copied();
+  for (const auto& row : rows.policies())
+    changes_.add("policy " + row.name());
+  for (const auto& row : rows.roles())
+    changes_.add("role " + row.name());
+  for (const auto& row : rows.tokens())
+    changes_.add("token " + row.accessor_id());
 }
 
 void replicator::write_more() {
@@ -242,9 +261,12 @@ void replicator::finish_round(std::uint64_t index) {
   failures_ = 0;
   const bool has_logged = !std::exchange(logged_cause_, {}).empty();
   if (is_stopped()) {
-    status_.set_pending_removals(pending_removals_);
-    status_.mutable_pending_removal_names()->Assign(pending_removal_names_.begin(),
-                                                    pending_removal_names_.end());
+    status_.set_pending_removals(removals_.count);
+    status_.mutable_pending_removal_names()->Assign(removals_.first_names.begin(),
+                                                    removals_.first_names.end());
+    status_.set_pending_changes(changes_.count);
+    status_.mutable_pending_change_names()->Assign(changes_.first_names.begin(),
+                                                   changes_.first_names.end());
     wait_for(stopped_check_interval);
   } else {
     if (has_logged)
@@ -392,8 +414,11 @@ void replicator::publish() {
   status_.set_followed_cluster_id(m::cluster_id_text(followed_id_));
   status_.set_source_cluster_id(m::cluster_id_text(source_id_));
   status_.set_stop_reason(is_stopped() ? stop_reason() : std::string());
-  if (!status_.has_pending_removals())
+  if (!status_.has_pending_removals()) {
     status_.clear_pending_removal_names();
+    status_.clear_pending_changes();
+    status_.clear_pending_change_names();
+  }
   on_status(status_);
   published_->store(std::make_shared<const m::ReplicatorStatus>(status_));
   for (const auto& each : gauges_) {

@@ -60,7 +60,7 @@ class replicator {
 
   const replicator_needs& needs() const { return needs_; }
   bool is_leader() const { return is_leader_; }
-  // Then a round is a dry run, which only counts what it would remove.
+  // Then a round is a dry run, which only counts what it would do.
   bool is_stopped() const { return source_id_ != followed_id_; }
   // A datacenter gets its cluster ID once none of its servers runs 0.10.0.
   bool source_is_upgraded() const { return source_id_ != 0; }
@@ -134,6 +134,14 @@ class replicator {
     gauge_metric* stopped;
   };
 
+  // Of a dry run.
+  struct pending_items {
+    std::size_t count = 0;
+    std::vector<std::string> first_names;
+
+    void add(std::string_view name);
+  };
+
   time_point now() const { return self_->clock().now(); }
   void restart();
   void abandon_round();
@@ -142,6 +150,7 @@ class replicator {
   void next_round();
   void begin_round();
   bool is_same_history(const m::QueryMeta& meta);
+  void note_pending(const m::Command& command);
   void write_more();
   void compare_next_round();
 
@@ -174,8 +183,8 @@ class replicator {
   std::deque<m::Command> writes_;
   std::size_t writes_in_flight_ = 0;
   std::function<void()> on_written_;
-  std::size_t pending_removals_ = 0;
-  std::vector<std::string> pending_removal_names_;
+  pending_items removals_;
+  pending_items changes_;
 
   std::uint64_t source_id_ = 0;
   std::uint64_t followed_id_ = 0;

@@ -89,6 +89,26 @@ def test_both_sides_name_the_later_recovery_and_only_it_can_be_accepted(agents):
     assert "only copy" in problem(recovered, "damaged_data")["NextStep"]
 
 
+def test_a_recovery_beside_a_running_quorum_is_refused_and_never_called_newer(agents):
+    three = three_servers(agents)
+    stray, leader = three.servers[three.follower()], three.servers[wait_for(three.leader)]
+    stray.stop()
+    written = write_keys(leader, ["live"])
+    refused = run_offline("data-dir", "recover", str(stray.data_dir))
+    assert refused.returncode == 1 and "a majority of its servers is running" in refused.stderr
+    recover(stray)
+    stray.start()
+    for server in (leader, stray):
+        found = problem(server, "cluster_conflict", Severity="critical")
+        assert "kept running" in found["Title"] and "newer" not in found["Title"] and " on " + name_of(stray) not in found["NextStep"]
+    accept(leader, "-force")
+    wait_for_keys(stray, written)
+
+
+def name_of(server):
+    return server.get("/v1/agent/self").json()["Config"]["NodeName"]
+
+
 def test_an_unrelated_cluster_is_described_and_needs_a_token_of_both(agents):
     kept, other = servers = [agents(f"-node={name}", config=DENY) for name in ("kept", "other")]
     for server in servers:
@@ -150,6 +170,34 @@ def test_replicas_are_listed_copied_back_and_resumed(agents, tmp_path):
     wait_for(lambda: federation.holds("newer", "old", "resumed"), 20, what="a new write")
     assert "Imported" not in accept(primary, "-copy-back")
     without(primary, "rollback")
+
+
+def test_revocations_that_resuming_would_undo_are_listed_and_need_force(agents, tmp_path):
+    federation = Federation(agents, tmp_path)
+    primary, secondary = federation.primary, federation.secondary
+    intention, policy = "/v1/connect/intentions/exact?source=api&destination=web", made(primary, "policy", Name="later-revoked")
+    assert ask(primary, "PUT", intention, ROOT, {"Action": "allow"}).status == 200
+    assert run(primary, "snapshot save", str(tmp_path / "dc1.snap")).returncode == 0
+    assert ask(primary, "DELETE", f"/v1/acl/policy/{policy['ID']}", ROOT).status == 200
+    assert ask(primary, "PUT", intention, ROOT, {"Action": "deny"}).status == 200
+
+    def is_revoked():
+        names = [each["Name"] for each in ask(secondary, "GET", "/v1/acl/policies", ROOT).json()]
+        return "later-revoked" not in names and '"deny"' in ask(secondary, "GET", "/v1/config/service-intentions", ROOT).text
+
+    wait_for(is_revoked, 30, what="the revocations")
+    lose_primary(federation, f"-bootstrap-snapshot={tmp_path / 'dc1.snap'}")
+    wait_for_state(secondary, "stopped")
+    refusal = accept(primary, code=1)
+    assert "1 item in dc2\n    service-intentions/web\n" in refusal and "1 item in dc2\n    policy later-revoked\n" in refusal
+    assert "run this command in dc1" in run(secondary, "operator cluster accept", "-dry-run").stderr
+    assert "later-revoked" in accept(primary, "-copy-back", code=1) and is_revoked()
+
+    assert ask(primary, "DELETE", f"/v1/acl/policy/{policy['ID']}", ROOT).status == 200
+    wait_for(lambda: replicators(secondary)["acl"].get("PendingChanges") == 0, 30, what="the next comparison")
+    accept(primary)
+    wait_for_state(secondary, "ok")
+    assert is_revoked()
 
 
 def test_a_secondary_that_knows_the_token_only_after_the_adoption_loses_nothing_without_force(agents):

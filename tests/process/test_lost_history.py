@@ -156,7 +156,7 @@ def test_a_client_follows_rebuilt_servers_only_if_their_acls_still_deny(agents, 
     if successor == "deny":
         wait_for(lambda: ask(client, "GET", "/v1/kv/a", ROOT).status == 404, 30, what="the new cluster")
     else:
-        logs(client, "Agents refuse cluster")
+        logs(client, "the other does not deny by default")
         assert ask(client, "GET", "/v1/kv/a", ROOT).status == 500
     assert client.put("/v1/kv/anonymous", "1").status == (403 if successor == "deny" else 500)
 

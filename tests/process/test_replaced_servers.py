@@ -51,7 +51,7 @@ def test_a_client_follows_the_new_cluster_once_it_is_restored_or_adopted(agents,
         wait_for(lambda: gauge(server, "rpc_queries_blocking") > waiting, what="the blocking query")
         rebuild(server)
         assert server.put(f"/v1/agent/join/127.0.0.1:{client.ports['serf_lan']}").status == 200
-        wait_for(lambda: "form a new cluster" in client.log_text(), seconds=30, what="the warning")
+        wait_for(lambda: "Agents refuse cluster" in client.log_text(), seconds=30, what="the warning")
         for refused in [pool.submit(client.get, "/v1/kv/app/address?stale"), pool.submit(client.put, "/v1/kv/lost", "1")]:
             assert refused.result().status == 500 and "operator cluster accept" in refused.result().text
         assert all_caches_show("10.0.0.1") and not blocked.done()

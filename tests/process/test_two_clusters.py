@@ -1,6 +1,7 @@
 """A second cluster beside a live one: both keep their data, servers and agents until the operator chooses."""
 
 import json
+import re
 import shutil
 import signal
 import subprocess
@@ -163,7 +164,14 @@ def test_a_returning_majority_yields_to_the_recovery(agents, tmp_path):
     for server in majority:
         server.start(wait=False)
     for server in majority:
-        wait_for(lambda server=server: (server.data_dir / "damaged").exists(), 30, what="its data to be set aside")
+        wait_for(
+            lambda server=server: server.get("/v1/kv/data/recovered").status == 200 and (server.data_dir / "damaged").exists(),
+            60,
+            what="its data to be set aside",
+        )
+    assert all(
+        re.search(r"has about [1-9]\d? log entries that", (server.data_dir / "damaged/1/reason.txt").read_text()) for server in majority
+    )
     wait_until_healthy(survivor)
     for server in majority:
         wait_for_keys(server, keys)
@@ -182,6 +190,18 @@ def test_a_returning_majority_waits_for_a_recovered_cluster_that_has_no_leader(a
     added.start(wait=False)
     for server in majority:
         wait_for_keys(server, keys)
+
+
+def test_a_client_of_a_recovered_cluster_that_is_down_is_not_sent_to_the_abandoned_one(agents, tmp_path):
+    three, survivor, majority, keys = recover_survivor(agents, tmp_path)
+    survivor.kill()
+    for server in majority:
+        server.start(wait=False)
+    found = problem(three.client, "cluster_refused")
+    assert "newer" in found["Detail"] and "accept" not in found["NextStep"]
+    assert "accept" not in three.client.get("/v1/kv/data/common").text
+    survivor.start()
+    wait_for(lambda: read_keys(three.client) == keys, 30, what="its own cluster")
 
 
 @pytest.mark.parametrize("kept", ["majority", "recovered"])

@@ -204,7 +204,7 @@ def test_an_empty_new_cluster_is_an_outage_until_its_restore(agents, envoys, end
         server.command += [f"-node-id={node_id}", f"-retry-join=127.0.0.1:{agent.ports['serf_lan']}"]
         server.start()
         wait_for_ca(server)
-        wait_for(lambda: "form a new cluster" in agent.log_text(), seconds=20, what="the agent's warning")
+        wait_for(lambda: "Agents refuse cluster" in agent.log_text(), seconds=20, what="the agent's warning")
         wait_for(lambda: proxy.metric("config_age_seconds") > 2, seconds=20, what="an outdated configuration")
         assert proxy.metric("config_current") == 0
         assert ask(server, "PUT", "/v1/snapshot", ROOT, snapshot).status == 200

@@ -149,11 +149,9 @@ class cluster_monitor_state {
       raise_condition(
           {"cluster_refused", datacenter,
            fmt::format("Agents refuse cluster {} of {}", m::history_text(*other), datacenter),
-           fmt::format("Its servers {}, which replaces {} only after a restore or "
-                       "`troupe operator cluster accept`",
-                       *other == core.known().followed ? "have an older log" : "form a new cluster",
-                       followed),
-           true},
+           fmt::format("The agent on {} follows {}, which is down. {}", with_.node, followed,
+                       core.refusal_cause(*other)),
+           true, history::is_later_recovery(core.known().followed, *other) ? "refused_older" : ""},
           3 * monitor_tick);
     if (now() - core.rolled_back_at() < notice_lifetime)
       raise_condition(
@@ -162,12 +160,13 @@ class cluster_monitor_state {
            "Agents have refetched their data and registered again", false},
           3 * monitor_tick);
     if (const auto& replaced = core.replaced(); replaced && now() - replaced->at < notice_lifetime)
-      raise_condition({"cluster_replaced", datacenter,
-                       fmt::format("Agents follow a new cluster in {}", datacenter),
-                       fmt::format("{} replaces {}, which is down", followed,
-                                   m::history_text(replaced->former)),
-                       false},
-                      3 * monitor_tick);
+      raise_condition(
+          {"cluster_replaced", datacenter,
+           fmt::format("The agent on {{node}} follows another cluster of {}", datacenter),
+           fmt::format("It follows {}, since it no longer reaches {}", followed,
+                       m::history_text(replaced->former)),
+           false},
+          3 * monitor_tick);
   }
 
   caf::result<m::Done> on_forget(const m::ForgetCluster& request) {
@@ -295,7 +294,20 @@ class cluster_monitor_state {
                                                     : std::nullopt;
     });
     if (successor)
-      with_.join(*successor, "the cluster was recovered from a quorum loss without this server");
+      with_.join(*successor,
+                 "the cluster was recovered from a quorum loss without this server, which has " +
+                     entries_lacking_in(*successor) + " log entries that the recovery lacks");
+  }
+
+  std::string entries_lacking_in(m::history_id recovery) const {
+    for (const auto* survey : {&latest_, &next_}) {
+      const auto others = survey->foreign();
+      if (const auto found = others.find(recovery); found != others.end()) {
+        const auto lost = unshared_entries({&survey->own}, found->second);
+        return fmt::format("{} {}", lost.is_upper_bound ? "up to" : "about", lost.count);
+      }
+    }
+    return "an unknown number of";
   }
 
   void observe(const surveyed_server& server) {
@@ -380,7 +392,7 @@ class cluster_monitor_state {
     is_discarded_ = !request.dry_run();
     if (is_discarded_)  // after the response has left
       self_->delayed_send(self_, discard_delay, request.successor());
-    return describe_own_log(with_);
+    return m::ClusterDiscarded();
   }
 
   pointer self_;

@@ -27,7 +27,6 @@ struct dependencies {
   std::function<std::size_t()> pool_members;
   // Of a server.
   leadership* server = nullptr;
-  std::uint64_t recovery_index = 0;  // as in storage::cluster_identity
   caf::actor raft_peer;
   caf::actor leader_duties;
   std::shared_ptr<node_directory> nodes;

@@ -2,7 +2,6 @@
 
 #include <algorithm>
 #include <chrono>
-#include <map>
 #include <memory>
 #include <optional>
 #include <set>
@@ -56,80 +55,57 @@ std::set<std::string> unreachable_servers(const server_survey& survey,
   return names;
 }
 
-// Asks the servers of all other clusters whether they accept the token, and where their logs end.
+// Describes all other clusters, and asks their servers whether they accept the token.
 class discard_preview : public std::enable_shared_from_this<discard_preview> {
  public:
   discard_preview(cluster_monitor_actor::base& self, const dependencies& with)
-      : self_(self),
-        with_(with),
-        own_{with.server->history(), with.recovery_index},
-        response_(self.make_response_promise<m::ClusterDiscarded>()) {}
+      : self_(self), with_(with), response_(self.make_response_promise<m::ClusterDiscarded>()) {}
 
   caf::result<m::ClusterDiscarded> start(const server_survey& survey, const std::string& token) {
+    const auto own = with_.server->history();
+    preview_.set_datacenter(with_.datacenter);
+    preview_.set_cluster_id(m::cluster_id_text(own.cluster));
     for (const auto& [id, servers] : survey.foreign()) {
-      auto& cluster = clusters_[id];
-      cluster.last_index = last_log_index(servers);
+      auto& other = *preview_.add_others();
+      const auto lost = unshared_entries(servers, survey.own_cluster());
+      other.set_id(m::history_text(id));
+      other.set_later_recovery(is_superseded(survey.own_cluster(), servers));
+      other.set_unrelated(id.cluster != own.cluster);
+      other.set_lost_writes(lost.count);
+      other.set_upper_bound(lost.is_upper_bound);
       for (const auto& name : unreachable_servers(survey, servers))
-        cluster.shown.add_unreachable_servers(name);
+        other.add_unreachable_servers(name);
       for (const auto* server : servers)
-        ask(*server, relayed_discard(token, id, own_.id), cluster);
+        ask(*server, relayed_discard(token, id, own), other);
     }
     on_response();
     return response_;
   }
 
  private:
-  struct other_cluster {
-    m::OtherCluster shown;
-    std::uint64_t last_index = 0;
-    std::uint64_t recovery_index = 0;  // the lowest of its servers'
-  };
-
-  void ask(const surveyed_server& server, m::DiscardCluster request, other_cluster& cluster) {
+  void ask(const surveyed_server& server, m::DiscardCluster request, m::OtherCluster& other) {
     const auto link = with_.servers->find({server.id});
     if (!link)
-      return cluster.shown.add_unreachable_servers(server.node);
-    cluster.shown.add_servers(server.node);
+      return other.add_unreachable_servers(server.node);
+    other.add_servers(server.node);
     ++missing_;
     self_.request(caf::actor_cast<caf::actor>(link->router), discard_timeout, std::move(request))
-        .then(
-            [job = shared_from_this(), &cluster](const m::ClusterDiscarded& log) {
-              cluster.last_index = std::max(cluster.last_index, log.applied_index());
-              if (cluster.recovery_index == 0 ||
-                  (log.recovery_index() != 0 && log.recovery_index() < cluster.recovery_index))
-                cluster.recovery_index = log.recovery_index();
-              job->on_response();
-            },
-            [job = shared_from_this(), &cluster, node = server.node](const caf::error& why) {
-              cluster.shown.set_error(discard_failure(node, why));
-              job->on_response();
-            });
+        .then([job = shared_from_this()](const m::ClusterDiscarded&) { job->on_response(); },
+              [job = shared_from_this(), &other, node = server.node](const caf::error& why) {
+                other.set_error(discard_failure(node, why));
+                job->on_response();
+              });
   }
 
   void on_response() {
-    if (--missing_ > 0)
-      return;
-    m::ClusterDiscarded preview;
-    preview.set_datacenter(with_.datacenter);
-    preview.set_cluster_id(m::cluster_id_text(own_.id.cluster));
-    for (const auto& [id, cluster] : clusters_) {
-      const auto fork = fork_index(own_, {id, cluster.recovery_index});
-      const auto shared = fork == 0 ? 0 : std::min(fork - 1, cluster.last_index);
-      auto& shown = *preview.add_others() = cluster.shown;
-      shown.set_id(m::history_text(id));
-      shown.set_later_recovery(history::is_later_recovery(id, own_.id));
-      shown.set_unrelated(id.cluster != own_.id.cluster);
-      shown.set_lost_writes(cluster.last_index - shared);
-      shown.set_upper_bound(fork == 0);
-    }
-    response_.deliver(std::move(preview));
+    if (--missing_ == 0)
+      response_.deliver(std::move(preview_));
   }
 
   cluster_monitor_actor::base& self_;
   const dependencies& with_;
-  recovered_history own_;
   caf::typed_response_promise<m::ClusterDiscarded> response_;
-  std::map<m::history_id, other_cluster> clusters_;
+  m::ClusterDiscarded preview_;
   std::size_t missing_ = 1;  // start() counts as one
 };
 
@@ -249,7 +225,7 @@ caf::result<m::ClusterDiscarded> discard_cluster(cluster_monitor_actor::base& se
   if (servers.empty())
     return to_caf({m::errc::bad_request, "no server of cluster " + m::go_quote(request.cluster()) +
                                              " responds; `troupe status` lists other clusters"});
-  if (history::is_later_recovery(discarded, own) && !request.force())
+  if (is_superseded(survey.own_cluster(), survey.foreign().at(discarded)) && !request.force())
     return to_caf({m::errc::conflict,
                    "that cluster is newer: a later recovery of this one. To keep it, run `troupe "
                    "operator cluster accept` on " +
@@ -259,13 +235,6 @@ caf::result<m::ClusterDiscarded> discard_cluster(cluster_monitor_actor::base& se
   return std::make_shared<discard_request>(self, with.raft_peer, std::move(servers),
                                            relayed_discard(token, discarded, own))
       ->start();
-}
-
-m::ClusterDiscarded describe_own_log(const dependencies& with) {
-  m::ClusterDiscarded log;
-  log.set_applied_index(with.server->facts().log.index);
-  log.set_recovery_index(with.recovery_index);
-  return log;
 }
 
 }  // namespace troupe::actors::cluster_monitor

@@ -17,7 +17,4 @@ caf::result<m::ClusterDiscarded> discard_cluster(cluster_monitor_actor::base& se
                                                  const server_survey& survey,
                                                  m::DiscardCluster request);
 
-// A server's response to the leader that discards it.
-m::ClusterDiscarded describe_own_log(const dependencies& with);
-
 }  // namespace troupe::actors::cluster_monitor

@@ -31,6 +31,45 @@ surveyed_list responding_voters(const server_survey& survey) {
   return voters;
 }
 
+std::uint64_t last_log_index(const surveyed_list& servers) {
+  std::uint64_t last = 0;
+  for (const auto* server : servers)
+    last = std::max(last, server->status.last_log_index());
+  return last;
+}
+
+// The lowest of the survivors'; 0: none responds.
+std::uint64_t recovery_index(const surveyed_list& servers) {
+  std::uint64_t lowest = 0;
+  for (const auto* server : servers) {
+    if (const auto index = server->status.recovery_index(); index != 0)
+      lowest = lowest == 0 ? index : std::min(lowest, index);
+  }
+  return lowest;
+}
+
+// The first entry that the two logs do not share; 0: unknown.
+std::uint64_t fork_index(const surveyed_list& one, const surveyed_list& other) {
+  if (one.front()->history().cluster != other.front()->history().cluster)
+    return 0;
+  const auto ones = messages::recoveries(one.front()->history().generation);
+  const auto others = messages::recoveries(other.front()->history().generation);
+  if (ones == others)
+    return std::min(recovery_index(one), recovery_index(other));
+  if (ones == others + 1)
+    return recovery_index(one);
+  return others == ones + 1 ? recovery_index(other) : 0;
+}
+
+// Its leader's term is older than the recovery, which the claim dates until an adoption.
+bool has_kept_running(const surveyed_list& original, const surveyed_list& recovery) {
+  const auto claim = recovery.front()->report();
+  return !claim.is_adopted && std::ranges::any_of(original, [&](const auto* server) {
+    const auto report = server->report();
+    return report.is_live() && report.log.term_stamp != 0 && report.log.term_stamp < claim.claim;
+  });
+}
+
 // The claim is the time of the last bootstrap, recovery, restore or adoption.
 std::string history_summary(const surveyed_list& servers) {
   std::uint64_t claim = 0;
@@ -43,7 +82,8 @@ std::string history_summary(const surveyed_list& servers) {
       claim > 1 ? fmt::format("{:%F %T} UTC", fmt::gmtime(seconds)) : "an unknown time");
 }
 
-condition conflict_with(const surveyed_server& own, const surveyed_list& servers) {
+condition conflict_with(const surveyed_list& ours, const surveyed_list& servers) {
+  const auto& own = *ours.front();
   const auto other = servers.front()->history();
   const auto theirs = messages::history_text(other);
   std::vector<std::string> names;
@@ -58,14 +98,22 @@ condition conflict_with(const surveyed_server& own, const surveyed_list& servers
                   fmt::format("It has {} leader. Its servers: {}", is_live ? "a" : "no",
                               fmt::join(names, ", ")),
                   is_live};
-  if (history::is_later_recovery(other, own.history())) {
+  if (is_superseded(ours, servers)) {
     found.title += ". The other is newer: a later recovery of this one";
     found.remedy = is_live ? "other_is_newer" : "other_is_newer_but_down";
     found.argument = is_live ? (*live)->node : "";
-  } else if (history::is_later_recovery(own.history(), other)) {
+  } else if (is_superseded(servers, ours)) {
     found.title += ". This one is newer: a later recovery of the other";
     found.remedy = "other_is_older";
     found.argument = own.node;
+  } else if (history::is_later_recovery(other, own.history())) {
+    found.title += ". The other was recovered while this one kept running";
+    found.remedy = "stray_recovery";
+    found.argument = own.node;
+  } else if (history::is_later_recovery(own.history(), other) && is_live) {
+    found.title += ". This one was recovered while the other kept running";
+    found.remedy = "stray_recovery";
+    found.argument = (*live)->node;
   } else {
     found.cause += fmt::format(". It has {}. This one has {}", history_summary(servers),
                                history_summary({&own}));
@@ -124,6 +172,15 @@ bool server_survey::is_voter(const std::string& id) const {
                              [&](const auto& one) { return one.id() == id && !one.non_voter(); });
 }
 
+surveyed_list server_survey::own_cluster() const {
+  surveyed_list servers{&own};
+  for (const auto& other : others) {
+    if (!other.is_new() && !is_foreign(other))
+      servers.push_back(&other);
+  }
+  return servers;
+}
+
 std::map<messages::history_id, surveyed_list> server_survey::foreign() const {
   std::map<messages::history_id, surveyed_list> clusters;
   for (const auto& other : others) {
@@ -140,7 +197,7 @@ std::vector<condition> server_survey::conditions() const {
   std::vector<condition> found;
   found.reserve(clusters.size());
   for (const auto& [id, servers] : clusters)
-    found.push_back(conflict_with(own, servers));
+    found.push_back(conflict_with(own_cluster(), servers));
   if (auto blocked = incomplete_logs(*this))
     found.push_back(*std::move(blocked));
   if (own.status.low_on_space())
@@ -179,23 +236,15 @@ std::string server_survey::successor_with_space() const {
   return {};
 }
 
-std::uint64_t last_log_index(const surveyed_list& servers) {
-  std::uint64_t last = 0;
-  for (const auto* server : servers)
-    last = std::max(last, server->status.last_log_index());
-  return last;
+bool is_superseded(const surveyed_list& one, const surveyed_list& other) {
+  return history::is_later_recovery(other.front()->history(), one.front()->history()) &&
+         !has_kept_running(one, other);
 }
 
-std::uint64_t fork_index(const recovered_history& one, const recovered_history& other) {
-  if (one.id.cluster != other.id.cluster)
-    return 0;
-  const auto ones = messages::recoveries(one.id.generation);
-  const auto others = messages::recoveries(other.id.generation);
-  if (ones == others)
-    return std::min(one.recovery_index, other.recovery_index);
-  if (ones == others + 1)
-    return one.recovery_index;
-  return others == ones + 1 ? other.recovery_index : 0;
+entry_count unshared_entries(const surveyed_list& one, const surveyed_list& other) {
+  const auto last = last_log_index(one);
+  const auto fork = fork_index(one, other);
+  return {last - (fork == 0 ? 0 : std::min(fork - 1, last)), fork == 0};
 }
 
 }  // namespace troupe::actors::cluster_monitor

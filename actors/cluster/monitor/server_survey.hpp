@@ -32,6 +32,7 @@ struct server_survey {
 
   history::role role() const;
   bool is_foreign(const surveyed_server& other) const;
+  surveyed_list own_cluster() const;
   // The servers of each other cluster, sorted by name.
   std::map<messages::history_id, surveyed_list> foreign() const;
   bool is_configured(const std::string& id) const;
@@ -45,16 +46,17 @@ struct server_survey {
   std::string successor_with_space() const;
 };
 
-std::uint64_t last_log_index(const surveyed_list& servers);
+// The functions below take the responding servers of two clusters, at least one of each.
 
-// A history, and the index of the entry with which its last recovery began; 0: unknown.
-struct recovered_history {
-  messages::history_id id;
-  std::uint64_t recovery_index = 0;
+// Whether `other` is a later recovery of `one`, which is not known to have kept running meanwhile.
+bool is_superseded(const surveyed_list& one, const surveyed_list& other);
+
+struct entry_count {
+  std::uint64_t count = 0;
+  bool is_upper_bound = false;  // it is unknown where the logs parted
 };
-
-// The index of the first entry that the two logs do not share; 0: unknown. It is an estimate,
-// because a recovery also keeps entries that the former quorum may have overwritten.
-std::uint64_t fork_index(const recovered_history& one, const recovered_history& other);
+// The log entries that `one` has and `other` lacks. It is an estimate, because a recovery also
+// keeps entries that the former quorum may have overwritten.
+entry_count unshared_entries(const surveyed_list& one, const surveyed_list& other);
 
 }  // namespace troupe::actors::cluster_monitor

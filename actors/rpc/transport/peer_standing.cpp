@@ -84,6 +84,13 @@ m::result<void> check_history(const leadership& server, const std::string& datac
       return {};
     if (server.cluster_id() == 0)
       return m::failure{m::errc::no_leader, "No cluster leader", m::error_reason::state_incomplete};
+    if (history::is_later_recovery({seen.cluster_id(), seen.generation()}, server.history()))
+      return m::failure{
+          m::errc::no_leader,
+          fmt::format("No cluster leader: the servers belong to cluster {}, which the recovered "
+                      "cluster {} has replaced; start that one's servers",
+                      own, theirs),
+          m::error_reason::other_cluster};
     return m::failure{
         m::errc::no_leader,
         fmt::format("No cluster leader: the servers form a new cluster ({}, was {}); restore a "
@@ -118,8 +125,9 @@ bool is_node_write(const request_type& type, const request_type::message& reques
 m::failure node_conflict_failure(const std::string& holder) {
   return {m::errc::conflict,
           "the live agent at " + holder +
-              " has this node's name or ID: give the copy its own node_name and an empty data "
-              "directory",
+              " has this node's name or ID. If this node has moved from there, this ends once "
+              "gossip finds that address dead. Otherwise give the copy its own node_name and an "
+              "empty data directory",
           m::error_reason::node_conflict};
 }
 

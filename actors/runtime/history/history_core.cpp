@@ -290,19 +290,28 @@ bool history_core::is_ordered(const other_history& other) const {
   return is_recovery && !has_written_since;
 }
 
-bool history_core::may_follow(const other_history& other) const {
-  if (is_ordered(other))
-    return true;
-  if (role_ != role::agent)
-    return false;
-  const auto& theirs = other.latest;
+// Empty: an agent follows that history without an operator.
+std::string_view history_core::agents_objection(const report& to) const {
   if (known_.at_stake.is_disposable)
-    return true;
+    return {};
+  if (known_.at_stake.has_data && is_later_recovery(known_.followed, to.of))
+    return "That one is newer: a later recovery of the other";
   // A recovery that is not recent was made while the own cluster kept running.
-  const bool is_rival = std::ranges::count(known_.rejected, theirs.of, &rejected_claim::of) > 0 ||
-                        (known_.at_stake.has_data && is_later_recovery(theirs.of, known_.followed));
-  const bool may_be_copy = theirs.is_adopted || theirs.of.cluster == known_.followed.cluster;
-  return !is_rival && !needs_operator(known_.at_stake, theirs.at_stake, may_be_copy, settings_);
+  if (std::ranges::count(known_.rejected, to.of, &rejected_claim::of) > 0 ||
+      (known_.at_stake.has_data && is_later_recovery(to.of, known_.followed)))
+    return "The other has run beside that one, or the agent has left it before";
+  const bool may_be_copy = to.is_adopted || to.of.cluster == known_.followed.cluster;
+  return hold_cause(known_.at_stake, to.at_stake, may_be_copy, settings_);
+}
+
+bool history_core::may_follow(const other_history& other) const {
+  return is_ordered(other) || (role_ == role::agent && agents_objection(other.latest).empty());
+}
+
+std::string_view history_core::refusal_cause(history_id other) const {
+  const auto found = others_.find(other);
+  return found == others_.end() ? "The servers that respond have an older log"
+                                : agents_objection(found->second.latest);
 }
 
 // A cluster that has only just lost its leader may elect another, and so stay beside a copy.

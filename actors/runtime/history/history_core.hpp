@@ -5,6 +5,7 @@
 #include <cstdint>
 #include <map>
 #include <optional>
+#include <string_view>
 #include <vector>
 
 #include "actors/runtime/history/stake.hpp"
@@ -118,6 +119,8 @@ class history_core {
   access access_to(history_id other) const;
   // A live history that needs an operator before it replaces the lost one.
   std::optional<history_id> refused(instant now) const;
+  // For the result of refused().
+  std::string_view refusal_cause(history_id other) const;
   // Of a server: the recovery to which it is about to yield. It must not vote meanwhile.
   std::optional<history_id> superseded_by(instant now) const;
   bool has_adopted(std::uint64_t cluster) const;
@@ -159,6 +162,7 @@ class history_core {
   bool is_rejected(const other_history& other) const;
   bool is_recent(const other_history& other) const;
   bool is_ordered(const other_history& other) const;
+  std::string_view agents_objection(const report& to) const;
   bool may_follow(const other_history& other) const;
   bool yields_to(const other_history& other) const;
 

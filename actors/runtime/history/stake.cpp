@@ -50,19 +50,24 @@ stake decode_stake(std::uint64_t code) {
 
 // Rules cannot be compared one by one. But a cluster that denies by default and is no copy allows
 // only what its own operator has granted.
-bool needs_operator(const stake& before, const stake& after, bool may_be_copy,
-                    const settings& agent) {
+std::string_view hold_cause(const stake& before, const stake& after, bool may_be_copy,
+                            const settings& agent) {
   if (before.has_data && (before.keeps_data || !agent.disposable_data.value_or(true)))
-    return true;
-  if ((before.acls_deny || before.has_policies) && (!after.acls_deny || may_be_copy))
-    return true;
+    return "That one had data, and disposable_data is false or its servers ran an older version";
+  const bool has_acl_rules = before.acls_deny || before.has_policies;
+  if (has_acl_rules && !after.acls_deny)
+    return "That one had ACL rules, and the other does not deny by default";
+  if (has_acl_rules && may_be_copy)
+    return "The other may be an older copy, in which revoked tokens work";
   if (!agent.uses_intentions)
-    return false;
+    return {};
   const bool allows = agent.intentions_allow.value_or(!after.acls_deny);
   // A grant that is left may be the wildcard to which a lost denial was the exception.
   if (before.has_denials && (allows || after.has_intentions))
-    return true;
-  return !agent.intentions_allow.value_or(true) && may_be_copy && after.has_intentions;
+    return "The other may allow connections that an intention denied";
+  if (!agent.intentions_allow.value_or(true) && may_be_copy && after.has_intentions)
+    return "The other may be an older copy, in which revoked intentions apply";
+  return {};
 }
 
 }  // namespace troupe::actors::history

@@ -5,6 +5,7 @@
 #include <compare>
 #include <cstdint>
 #include <optional>
+#include <string_view>
 
 #include "messages/cluster/history.hpp"
 
@@ -41,9 +42,9 @@ stake stake_of(const messages::history_facts& facts, const settings& server);
 std::uint32_t encode_stake(const stake& at_stake);
 stake decode_stake(std::uint64_t code);
 
-// Whether an agent needs an operator to go from `before` to `after`. `may_be_copy`: the latter may
-// hold an earlier state of the former.
-bool needs_operator(const stake& before, const stake& after, bool may_be_copy,
-                    const settings& agent);
+// Why an agent needs an operator to go from `before` to `after`; empty: it does not. `may_be_copy`:
+// the latter may hold an earlier state of the former.
+std::string_view hold_cause(const stake& before, const stake& after, bool may_be_copy,
+                            const settings& agent);
 
 }  // namespace troupe::actors::history

@@ -17,6 +17,7 @@
 #include "gateway/cli/command_context.hpp"
 #include "gateway/cli/json_text.hpp"
 #include "storage/archive/archive.hpp"
+#include "storage/data_dir/damaged_files.hpp"
 #include "storage/data_dir/working_copy.hpp"
 
 namespace troupe::agent {
@@ -139,6 +140,11 @@ result<std::string> export_data_directory(const std::string& path, const std::st
   const auto folder = std::filesystem::path(file).parent_path() / ".";
   if (is_inside(folder, directory->path()))
     return failure{errc::bad_request, file + " is inside the data directory: choose another place"};
+  if (const auto kept = storage::damaged_copies(*directory); salvage && !kept.empty())
+    with.err(
+        "Warning: this exports the server's present data. For what it has set aside, name a folder "
+        "such as " +
+        kept.back().string() + "\n");
   std::unique_ptr<working_copy> copy;
   const auto is_complete = load_for_export(copy, *directory, folder, salvage, with);
   if (!is_complete)

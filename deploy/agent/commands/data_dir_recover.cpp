@@ -2,11 +2,15 @@
 
 #include <algorithm>
 #include <cerrno>
+#include <chrono>
 #include <filesystem>
+#include <list>
 #include <string>
 #include <system_error>
 #include <utility>
 
+#include <boost/asio/io_context.hpp>
+#include <boost/asio/ip/tcp.hpp>
 #include <fmt/format.h>
 #include <grp.h>
 #include <unistd.h>
@@ -20,6 +24,7 @@
 #include "messages/ca/authority.hpp"
 #include "messages/ca/parts.hpp"
 #include "messages/error_reason.hpp"
+#include "messages/network/host_port.hpp"
 #include "storage/data_dir/damaged_files.hpp"
 #include "storage/data_dir/quorum_recovery.hpp"
 
@@ -98,6 +103,27 @@ result<messages::RaftConfiguration> next_servers(const storage::server_storage& 
   return listed;
 }
 
+// By TCP connections to their RPC ports, since this command has no credentials.
+bool has_running_quorum(const messages::RaftConfiguration& servers, const std::string& own_id) {
+  constexpr std::chrono::milliseconds connect_timeout{1200};  // covers one lost SYN
+  boost::asio::io_context io;
+  std::list<boost::asio::ip::tcp::socket> sockets;
+  int voters = 0;
+  int running = 0;
+  for (const auto& server : servers.servers()) {
+    voters += server.non_voter() ? 0 : 1;
+    const auto parts = messages::cut_port(server.address());
+    boost::system::error_code invalid;
+    const auto host = boost::asio::ip::make_address(std::string(parts.host), invalid);
+    const auto port = messages::parse_port(parts.port.value_or(""));
+    if (!server.non_voter() && server.id() != own_id && !invalid && port)
+      sockets.emplace_back(io).async_connect(
+          {host, *port}, [&running](const auto& failed) { running += failed ? 0 : 1; });
+  }
+  io.run_for(connect_timeout);
+  return 2 * running > voters;
+}
+
 // Opening a damaged log repairs it, so this looks at a copy.
 result<void> preview_recovery(const data_directory& directory, const recover_options& options,
                               const messages::RaftConfiguration& listed, const terminal& with) {
@@ -110,6 +136,11 @@ result<void> preview_recovery(const data_directory& directory, const recover_opt
     return failure{errc::conflict, "this server has no data: use another server, or a snapshot"};
   if (const auto servers = next_servers(server, options.path, listed); !servers)
     return servers.error();
+  if (!options.dry_run &&
+      has_running_quorum(storage::latest_configuration(server), stored_node_id(options.path)))
+    return failure{errc::conflict,
+                   "a majority of its servers is running, so a recovery would create a second "
+                   "cluster. Run `troupe status` on them, or add -force"};
   if (options.dry_run || has_complete_log(server))
     return {};
   return failure{errc::conflict,
@@ -266,7 +297,8 @@ void add_recover_flags(messages::go_flags& flags, recover_options& options) {
   flags
       .add("dry-run", &options.dry_run,
            "Show how far the log reaches and what would be dropped, and change nothing.")
-      .add("force", &options.force, "Continue although acknowledged writes are dropped.")
+      .add("force", &options.force,
+           "Continue although acknowledged writes are dropped, or a quorum is running.")
       .add("alone", &options.alone,
            "Recover with this server as the only Raft peer. Implies -force.")
       .add("peers", &options.peers_file,

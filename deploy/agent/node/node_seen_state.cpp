@@ -87,7 +87,6 @@ void agent_actors::start_cluster_monitor(std::function<void()> give_up) {
                          identity = members.gossip->identity()](const auto& survey) {
         home.post([=, &home] { check->on_survey(home.context(), survey, identity().status); });
       };
-    given.recovery_index = data.cluster.recovery_index;
     given.join = [this](messages::history_id successor, const std::string& reason) {
       data.refetch(reason, successor);
     };

@@ -60,13 +60,20 @@ class cluster_acceptance {
     bool has_losses = !others_.empty();
     for (const auto& [name, found] : replicators_)
       has_losses = print_losses(found) || has_losses;
+    ctx_.out(
+        "Agents that refuse this cluster will apply its ACLs and intentions, which may allow more "
+        "than their former ones.\n");
+    if (options_.dry_run && options_.copy_back && has_losses)
+      return finish(
+          "Dry run: the copy saves the listed keys and config entries that a replica has. Anything "
+          "else needs -force\n");
     if (options_.dry_run)
       return finish(has_losses ? "Dry run: accepting this cluster needs -force\n"
-                               : "Dry run: no loss was found\n");
+                               : "Dry run: no server or replica would lose data\n");
     if (has_losses && !options_.force)
       return ctx_.fail(
-          "Error: the cluster was not accepted. Save or restore what is listed above, or accept "
-          "its loss with -force");
+          "Error: the cluster was not accepted. Save or restore what is listed above (-copy-back "
+          "saves the replicas' keys and config entries), or accept its loss with -force");
     return apply();
   }
 
@@ -96,14 +103,20 @@ class cluster_acceptance {
 
   bool has_compared(const json_object& row) const {
     return row.contains("PendingRemovals") &&
-           !(has_copied_ && is_copied_back(row) && !loss_on_resume(row).empty());
+           !(has_copied_ && is_copied_back(row) &&
+             !(loss_on_resume(row) + changes_on_resume(row)).empty());
   }
 
-  stopped_replicators read_replicators(const std::string& datacenter) const {
+  stopped_replicators read_replicators(const std::string& datacenter) {
     auto response = ctx_.client.expect<object_list>("GET", replication_path, {{"dc", datacenter}});
     if (!response)  // a secondary may accept this cluster's tokens only after the adoption
       return {.rows = {}, .unchecked = response.error().detail, .is_settled = !is_adopted_};
     auto& rows = response->value;
+    for (const auto& row : rows) {
+      if (datacenter == datacenter_ && text_at(row, "State") == "stopped" &&
+          text_at(row, "Source") != datacenter_)
+        rebuilt_sources_.insert(text_at(row, "Source"));
+    }
     std::erase_if(rows, [&](const auto& row) {
       return text_at(row, "Source") != datacenter_ ||
              text_at(row, "FollowedClusterID") == cluster_id_;
@@ -175,10 +188,13 @@ class cluster_acceptance {
     bool has_losses = false;
     for (const auto& row : found.rows) {
       const auto loss = loss_on_resume(row);
+      const auto changes = changes_on_resume(row);
       ctx_.out(fmt::format(
           "Replication of {} to {}: {}\n{}", replicator_name(row), text_at(row, "Destination"),
           loss.empty() ? "resuming removes nothing" : loss, comparison_failure(row)));
-      has_losses = has_losses || !loss.empty();
+      if (!changes.empty())
+        ctx_.out("  This may undo later writes and revocations: " + changes + "\n");
+      has_losses = has_losses || !loss.empty() || !changes.empty();
     }
     return has_losses;
   }
@@ -207,7 +223,7 @@ class cluster_acceptance {
     }
     if (!others_.empty())
       await_discarded_servers();
-    return finish(fmt::format("Accepted cluster {} of {}\n", cluster_id_, datacenter_));
+    return finish("Accepted this cluster of " + datacenter_ + "\n");
   }
 
   void resume(const object_list& rows) {
@@ -232,6 +248,10 @@ class cluster_acceptance {
   }
 
   int finish(const std::string& success) {
+    for (const auto& name : rebuilt_sources_)
+      ctx_.err(fmt::format(
+          "Warning: replication from {0} stays stopped. To resume it, run this command in {0}\n",
+          name));
     for (const auto& [name, found] : replicators_) {
       if (!found.unchecked.empty())
         undone_.insert(
@@ -252,6 +272,7 @@ class cluster_acceptance {
   std::string cluster_id_;
   object_list others_;
   std::map<std::string, stopped_replicators> replicators_;  // by the datacenter that runs them
+  std::set<std::string> rebuilt_sources_;                   // of this datacenter's replicators
   std::set<std::string> undone_;
   bool has_copied_ = false;
   bool is_adopted_ = false;

@@ -8,15 +8,17 @@ namespace troupe::gateway::cli {
 
 namespace {
 
-// A line for each, after a line break.
-std::string removal_names(const json_object& row) {
-  const auto names = strings_in(row, "PendingRemovalNames");
-  std::string lines;
+// `what`: Removal or Change. Each name is on a line of its own.
+std::string pending_items(const json_object& row, const std::string& what, std::string_view where) {
+  const auto count = number_at(row, ("Pending" + what + "s").c_str());
+  const auto names = strings_in(row, ("Pending" + what + "Names").c_str());
+  auto text = fmt::format("{} item{} {} {}", count, count == "1" ? "" : "s", where,
+                          text_at(row, "Destination"));
   for (const auto& name : names)
-    lines += "\n    " + name;
-  if (!names.empty() && std::to_string(names.size()) != number_at(row, "PendingRemovals"))
-    lines += "\n    ...";
-  return lines;
+    text += "\n    " + name;
+  if (!names.empty() && std::to_string(names.size()) != count)
+    text += "\n    ...";
+  return text;
 }
 
 }  // namespace
@@ -29,13 +31,21 @@ std::string replicator_name(const json_object& row) {
 std::string loss_on_resume(const json_object& row) {
   if (!row.contains("PendingRemovals"))
     return "what resuming removes is not known yet";
-  const auto count = number_at(row, "PendingRemovals");
-  if (count == "0")
+  if (number_at(row, "PendingRemovals") == "0")
     return {};
   if (text_at(row, "Kind") == "ca")
     return "resuming changes the trust domain";
-  return fmt::format("resuming removes {} item{} from {}{}", count, count == "1" ? "" : "s",
-                     text_at(row, "Destination"), removal_names(row));
+  return "resuming removes " + pending_items(row, "Removal", "from");
+}
+
+std::string changes_on_resume(const json_object& row) {
+  if (!row.contains("PendingRemovals") || text_at(row, "Kind") == "ca")
+    return {};
+  if (!row.contains("PendingChanges"))
+    return "its leader predates 0.14.0, and cannot tell what resuming replaces or adds";
+  return number_at(row, "PendingChanges") == "0"
+             ? ""
+             : "resuming replaces or adds " + pending_items(row, "Change", "in");
 }
 
 std::string comparison_failure(const json_object& row) {

@@ -174,7 +174,8 @@ struct world {
   // Whether an agent may go there without an operator.
   bool is_open(std::size_t to, const observer& node) const {
     if (node.left.contains(to) || node.rivals.contains(to) ||
-        (node.seen.has_data && is_recovery(clusters[to], node.seen)))
+        (node.seen.has_data &&
+         (is_recovery(clusters[to], node.seen) || is_recovery(node.seen, clusters[to]))))
       return is_disposable();
     if (kind == setup::default_deny)  // a copy may have revoked tokens
       return clusters[to].id.cluster != node.seen.id.cluster && !clusters[to].is_adopted;

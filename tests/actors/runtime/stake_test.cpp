@@ -16,6 +16,10 @@ stake cluster_with(const settings& server, const messages::access_rule_facts& ru
   return stake_of({.has_data = true, .rules = rules, .log = {}}, server);
 }
 
+bool needs_operator(const stake& before, const stake& after, bool is_copy, const settings& agent) {
+  return !hold_cause(before, after, is_copy, agent).empty();
+}
+
 bool holds_back(const stake& before, const stake& after, const settings& agent = {}) {
   return needs_operator(before, after, false, agent);
 }

@@ -47,17 +47,48 @@ TEST(server_survey, both_sides_of_a_conflict_are_sent_to_the_later_recovery) {
   EXPECT_EQ(survey.conditions().at(0).remedy, "");
 }
 
-TEST(server_survey, the_fork_is_known_only_from_the_recovery_that_made_it) {
-  const auto history = [](std::uint64_t recoveries, std::uint64_t index) {
-    return recovered_history{{1, messages::make_generation(recoveries, index)}, index};
+TEST(server_survey, a_cluster_whose_term_is_older_than_the_recovery_has_kept_running) {
+  auto survey = healthy();
+  survey.others.erase(survey.others.begin());
+  survey.others[0].status.set_generation(messages::make_generation(1, 5));
+  survey.others[0].status.mutable_state()->set_claim(2000);
+  const auto advice = [&] {
+    const auto here = survey.conditions().at(0);
+    const auto there = server_survey{survey.others[0], {survey.own}}.conditions().at(0);
+    EXPECT_EQ(here.argument, there.argument);
+    return std::string(here.remedy) + " " + here.argument;
   };
-  EXPECT_EQ(fork_index(history(1, 10), history(2, 20)), 20U);
-  EXPECT_EQ(fork_index(history(2, 20), history(1, 10)), 20U);
-  EXPECT_EQ(fork_index(history(1, 10), history(1, 20)), 10U);
-  EXPECT_EQ(fork_index(history(1, 10), history(2, 0)), 0U);
-  EXPECT_EQ(fork_index(history(1, 0), history(1, 20)), 0U);
-  EXPECT_EQ(fork_index(history(1, 10), history(3, 30)), 0U);
-  EXPECT_EQ(fork_index(history(1, 10), {{2, 0}, 0}), 0U);
+  survey.own.status.mutable_state()->set_term_stamp(1999);
+  EXPECT_EQ(advice(), "stray_recovery a");
+  survey.others[0].status.mutable_state()->set_adopted(true);  // the claim may be a later one
+  EXPECT_EQ(advice(), "other_is_newer c");
+  survey.others[0].status.mutable_state()->set_adopted(false);
+  survey.own.status.mutable_state()->set_term_stamp(2001);
+  EXPECT_EQ(advice(), "other_is_newer c");
+}
+
+TEST(server_survey, the_fork_is_known_only_from_the_recovery_that_made_it) {
+  const auto server = [](std::uint32_t recoveries, std::uint64_t index, std::uint64_t cluster = 1) {
+    surveyed_server made;
+    made.status.set_cluster_id(cluster);
+    made.status.set_generation(messages::make_generation(recoveries, index));
+    made.status.set_recovery_index(index);
+    made.status.set_last_log_index(100);
+    return made;
+  };
+  const auto lost = [](const surveyed_server& one, const surveyed_server& other) {
+    const auto found = unshared_entries({&one}, {&other});
+    EXPECT_EQ(found.is_upper_bound, found.count == 100);
+    return found.count;
+  };
+  EXPECT_EQ(lost(server(1, 10), server(2, 20)), 81U);
+  EXPECT_EQ(lost(server(2, 20), server(1, 10)), 81U);
+  EXPECT_EQ(lost(server(1, 10), server(1, 20)), 91U);
+  EXPECT_EQ(lost(server(1, 10), server(2, 200)), 0U);
+  EXPECT_EQ(lost(server(1, 10), server(2, 0)), 100U);
+  EXPECT_EQ(lost(server(1, 0), server(1, 20)), 100U);
+  EXPECT_EQ(lost(server(1, 10), server(3, 30)), 100U);
+  EXPECT_EQ(lost(server(1, 10), server(0, 0, 2)), 100U);
 }
 
 TEST(server_survey, a_deposed_leader_that_does_not_know_yet_has_not_diverged) {
