@@ -31,9 +31,10 @@ std::string tolerance_text(std::size_t reachable, std::size_t voters) {
 }
 
 // These only warn: a lost quorum shows as no_leader.
-void add_quorum(const m::DatacenterStatus& status, const std::string& own_node,
-                std::size_t expected_voters, std::vector<std::string> departed,
-                bool has_lost_voters, problem_set& found) {
+problem_set quorum_problems(const m::DatacenterStatus& status, const std::string& own_node,
+                            std::size_t expected_voters, std::vector<std::string> departed,
+                            bool has_lost_voters) {
+  problem_set found;
   std::size_t voters = 0;
   std::size_t reachable = 0;
   for (const auto& server : status.servers()) {
@@ -69,6 +70,7 @@ void add_quorum(const m::DatacenterStatus& status, const std::string& own_node,
     for (const auto& name : departed)  // autopilot's state lists a removed server a little longer
       each.add_explains(problem_id("agent", name));
   }
+  return found;
 }
 
 void add_versions(const m::DatacenterStatus& status, problem_set& found) {
@@ -119,8 +121,8 @@ void add_backup(const m::DatacenterStatus& status, problem_set& found) {
 problem_set server_problems(const m::DatacenterStatus& status, const std::string& own_node,
                             std::size_t expected_voters, std::vector<std::string> departed,
                             bool has_lost_voters) {
-  problem_set found;
-  add_quorum(status, own_node, expected_voters, std::move(departed), has_lost_voters, found);
+  auto found =
+      quorum_problems(status, own_node, expected_voters, std::move(departed), has_lost_voters);
   add_versions(status, found);
   add_backup(status, found);
   return found;

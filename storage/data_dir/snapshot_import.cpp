@@ -109,17 +109,17 @@ result<bool> reset_pending_import(const data_directory& directory) {
 }
 
 result<void> import_snapshot(const data_directory& directory, archive_reader& file,
-                             const messages::RaftServer& self, std::uint64_t cluster_id,
-                             std::int64_t unix_now_ns, bool is_from_consul) {
+                             const imported_cluster& cluster, std::int64_t unix_now_ns,
+                             bool is_from_consul) {
   const auto server = open_server_storage(directory);
   if (!server)
     return server.error();
   auto& machine = *server->machine;
   messages::RaftConfiguration voters;
-  *voters.add_servers() = self;
+  *voters.add_servers() = cluster.only_voter;
   voters.set_feature_level(messages::log_vocabulary);
   messages::Command identify;
-  identify.mutable_cluster_id()->set_id(cluster_id);
+  identify.mutable_cluster_id()->set_id(cluster.id);
   auto done = apply_unlogged(machine, LogEntry::CONFIGURATION, voters.SerializeAsString());
   if (done)
     done = apply_unlogged(machine, LogEntry::COMMAND, to_log(identify));
@@ -129,7 +129,7 @@ result<void> import_snapshot(const data_directory& directory, archive_reader& fi
   if (done)
     done = start_log_after_state(*server);
   if (done)  // the commit point
-    done = write_cluster_identity(directory.cluster_identity(), {.id = cluster_id});
+    done = write_cluster_identity(directory.cluster_identity(), {.id = cluster.id});
   return done ? remove_durably(directory, {import_marker(directory)}) : done;
 }
 

@@ -20,9 +20,14 @@ messages::result<void> request_import(const data_directory& directory);
 // Whether an import was requested and has not finished. If so, removes what it has written.
 messages::result<bool> reset_pending_import(const data_directory& directory);
 
+struct imported_cluster {
+  std::uint64_t id = 0;
+  messages::RaftServer only_voter;
+};
+
 // After request_import(). The log and state must be empty and closed.
 messages::result<void> import_snapshot(const data_directory& directory, archive_reader& file,
-                                       const messages::RaftServer& self, std::uint64_t cluster_id,
-                                       std::int64_t unix_now_ns, bool is_from_consul);
+                                       const imported_cluster& cluster, std::int64_t unix_now_ns,
+                                       bool is_from_consul);
 
 }  // namespace troupe::storage

@@ -113,6 +113,7 @@ def test_unreadable_credentials_are_named(agents, tmp_path):
 def test_a_client_starts_with_an_unreadable_seen_state_and_warns(agents, tmp_path):
     here = site(agents, "dc1")
     here.server()
+    (tmp_path / "node-id").write_text("00000000-0000-4000-8000-000000000001")  # a new one would remove the file
     (tmp_path / "seen-state").symlink_to("seen-state")
     logs(here.client(data_dir=tmp_path), "an outdated server may go unnoticed")
 

@@ -201,7 +201,7 @@ class discard_request : public std::enable_shared_from_this<discard_request> {
 caf::result<m::ClusterDiscarded> discard_cluster(cluster_monitor_actor::base& self,
                                                  const dependencies& with,
                                                  const server_survey& survey,
-                                                 m::DiscardCluster request) {
+                                                 const m::DiscardCluster& request) {
   if (!with.server->leads()) {
     const auto leader = with.server->leader();
     return to_caf({m::errc::not_leader, leader ? *leader : ""});

@@ -15,6 +15,6 @@ namespace troupe::actors::cluster_monitor {
 caf::result<m::ClusterDiscarded> discard_cluster(cluster_monitor_actor::base& self,
                                                  const dependencies& with,
                                                  const server_survey& survey,
-                                                 m::DiscardCluster request);
+                                                 const m::DiscardCluster& request);
 
 }  // namespace troupe::actors::cluster_monitor

@@ -315,7 +315,7 @@ void add_recover_flags(messages::go_flags& flags, recover_options& options) {
       .add("rebuild-state", &options.rebuild_state,
            "Rebuild the state from the snapshot and the log at the next start.")
       .add("stay-alone", &options.stay_alone,
-           "End the warning that a recovery has left only one voter. The server may be running.")
+           "Clear the warning that a recovery has left only one voter. The server may be running.")
       .add("new-ca", &options.ca_file,
            "Replace an expired root CA with the certificate in this file at the next start.")
       .add("new-ca-key", &options.ca_key_file, "File with the private key for -new-ca.")

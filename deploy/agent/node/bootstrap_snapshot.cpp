@@ -67,7 +67,8 @@ result<storage::server_storage> import_and_open(const storage::data_directory& d
   auto done = storage::request_import(directory);
   if (done)
     done = storage::import_snapshot(
-        directory, file, self, actors::random_seed() | 1U, actors::unix_now_ns(),
+        directory, file, {.id = actors::random_seed() | 1U, .only_voter = self},
+        actors::unix_now_ns(),
         storage::consul::is_snapshot(config.source.bootstrap_snapshot().path()));
   if (!done)
     return failure{done.error().code, "bootstrap_snapshot: " + done.error().detail};

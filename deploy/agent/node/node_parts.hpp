@@ -271,6 +271,7 @@ struct rpc_actors : node_base, rpc_handles {
 
   void start_routers();
   messages::result<void> start_links();
+  void start_server_keeper();
   void start_federator();
   void start_cache();
   actors::router::other_servers other_servers() const;

@@ -216,6 +216,11 @@ result<void> rpc_actors::start_links() {
   if (!opened)
     return opened.error();
   links = host.own(opened->actor);
+  start_server_keeper();
+  return {};
+}
+
+void rpc_actors::start_server_keeper() {
   actors::servers::server_keeper_needs wishes;
   wishes.self = data.id;
   wishes.datacenter = config.datacenter;
@@ -231,7 +236,6 @@ result<void> rpc_actors::start_links() {
     wishes.yield = [this](const std::string& address) { data.yield(address); };
   wishes.elects_itself_later = data.defers_bootstrap();
   host.own(actors::servers::spawn_server_keeper(*host.system, std::move(wishes)));
-  return {};
 }
 
 // As the LAN pool prints it.

@@ -169,7 +169,7 @@ TEST_F(peer_links_test, bring_raft_messages_to_the_raft_peer_in_order) {
 
 TEST(peer_links, take_a_leader_at_a_new_address_only_while_there_is_no_other) {
   actors::leadership server;
-  server.set_facts({.log = {10, 5, 1}});
+  server.set_facts({.rules = {}, .log = {10, 5, 1}});
   const auto nodes = std::make_shared<actors::node_directory>();
   auto options = quick_options();
   options.server = &server;
