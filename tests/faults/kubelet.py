@@ -204,7 +204,10 @@ class Pod:
             assert container.process.poll() is None, f"{self.name}/{name} has exited:\n{self.log()}"
         probe = self.main.spec[f"{kind}Probe"]
         if "exec" in probe:
-            return self.run(*probe["exec"]["command"], timeout=probe["timeoutSeconds"]).returncode == 0
+            done = self.run(*probe["exec"]["command"], timeout=probe["timeoutSeconds"])
+            if done.returncode != 0:
+                print(f"the {kind} probe of {self.name} failed: {done.stdout}{done.stderr}")
+            return done.returncode == 0
         try:
             if request := probe.get("httpGet"):
                 return 200 <= self.get(request["port"], request["path"], probe["timeoutSeconds"])[0] < 400

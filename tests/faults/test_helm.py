@@ -263,7 +263,7 @@ def test_an_old_release_upgrades_with_its_values(kubernetes, tmp_path, version, 
     assert all("exec" in each["spec"]["containers"][0]["livenessProbe"] for each in release.templates()[:2])
     release.apply(*values, f"image.tag={version}")
     assert lasting() == before
-    assert "-metrics-addr" not in json.dumps(release.templates())
+    assert ("-metrics-addr" in json.dumps(release.templates())) == (version == "0.13.0")  # the first release with the flag
 
 
 def test_alerts_follow_the_values(kubernetes):  # noqa: F811
