@@ -137,6 +137,8 @@ class Runner(contextlib.ExitStack):
         if samples["daemon"]:
             process.expect_exit()
             wait_for(lambda: process.poll() is not None or changed_state(), TIMEOUT, what=f"an effect of {process.args}")
+            # A proxy gets its central configuration after it appears on the agent, and before it reaches the catalog.
+            wait_for(self.server.has_synced_services, TIMEOUT, what=f"the registration of {process.args}")
             outcome.after, outcome.exit = self.state(samples), process.poll()
             return
         outcome.stdout, outcome.stderr = process.communicate(timeout=TIMEOUT)

@@ -57,6 +57,10 @@ class Server(agent):
             return response.status
         return [self.read(item.format(**each)) for each in response.json()] if item else response.json()
 
+    def has_synced_services(self):
+        node = self.read("agent/self")["Config"]["NodeName"]
+        return self.read("agent/services").keys() <= self.read(f"catalog/node/{node}")["Services"].keys()
+
     def wait_until_ready(self):
         for path, field in ("acl/token/self", "SecretID"), ("connect/ca/roots", "Roots"), ("operator/autopilot/state", "Healthy"):
             wait_for(lambda path=path, field=field: isinstance(found := self.read(path), dict) and found.get(field), TIMEOUT, what=path)
