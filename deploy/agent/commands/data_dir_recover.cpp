@@ -139,8 +139,8 @@ result<void> preview_recovery(const data_directory& directory, const recover_opt
   if (!options.dry_run &&
       has_running_quorum(storage::latest_configuration(server), stored_node_id(options.path)))
     return failure{errc::conflict,
-                   "a majority of its servers is running, so a recovery would create a second "
-                   "cluster. Run `troupe status` on them, or add -force"};
+                   "a majority of its servers is running. Unless they were emptied, a recovery "
+                   "would create a second cluster. Run `troupe status` on them, or add -force"};
   if (options.dry_run || has_complete_log(server))
     return {};
   return failure{errc::conflict,
