@@ -28,13 +28,16 @@ hearsay meaning_of(MemberEvent::Kind kind) {
 void heard_members::take(const MemberEvent& event, time_point now) {
   for (const auto& member : event.members()) {
     latest_.insert_or_assign(member.name(), news{meaning_of(event.kind()), now});
+    if (event.kind() == MemberEvent::REAPED)
+      reaped_.emplace_back(now, member.name());
     if (member.name() != self_)
       silence_tells_at_ = std::min(silence_tells_at_, now + options_.silence_after_meeting);
   }
-  if (event.kind() == MemberEvent::REAPED) {
-    std::erase_if(latest_, [now](const auto& one) {
-      return one.second.what == hearsay::gone && now - one.second.at > forgotten_kept;
-    });
+  for (; !reaped_.empty() && now - reaped_.front().first > forgotten_kept; reaped_.pop_front()) {
+    const auto found = latest_.find(reaped_.front().second);
+    if (found != latest_.end() && found->second.what == hearsay::gone &&
+        found->second.at == reaped_.front().first)
+      latest_.erase(found);
   }
 }
 

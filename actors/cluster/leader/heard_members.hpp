@@ -6,6 +6,7 @@
 
 #include <chrono>
 #include <cstdint>
+#include <deque>
 #include <map>
 #include <string>
 #include <utility>
@@ -61,7 +62,8 @@ class heard_members {
   time_point start_;
   time_point silence_tells_at_;
   time_point restored_nodes_gone_at_ = time_point::max();
-  std::map<std::string, news> latest_;  // by name
+  std::map<std::string, news> latest_;                     // by name
+  std::deque<std::pair<time_point, std::string>> reaped_;  // earliest first
 };
 
 }  // namespace troupe::actors

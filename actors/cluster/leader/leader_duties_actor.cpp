@@ -1,7 +1,6 @@
 #include "actors/cluster/leader/leader_duties_actor.hpp"
 
 #include <algorithm>
-#include <map>
 #include <optional>
 #include <utility>
 #include <vector>
@@ -15,8 +14,6 @@
 #include "actors/catalog/requests.hpp"
 #include "actors/cluster/leader/acl_duty.hpp"
 #include "actors/cluster/leader/bootstrap_queue.hpp"
-#include "actors/cluster/leader/member_reconcile.hpp"
-#include "actors/cluster/leader/node_names.hpp"
 #include "actors/cluster/leader/tombstone_timetable.hpp"
 #include "actors/cluster/requests.hpp"
 #include "actors/config_entry/requests.hpp"
@@ -32,7 +29,6 @@
 #include "messages/ca/authority.hpp"
 #include "messages/ca/lifecycle.hpp"
 #include "messages/catalog/check_ids.hpp"
-#include "messages/catalog/node_rows.hpp"
 #include "messages/config_entry/definition.hpp"
 #include "messages/limits.hpp"
 
@@ -41,9 +37,6 @@ namespace troupe::actors {
 namespace {
 
 constexpr auto request_margin = std::chrono::seconds{3};
-
-// Members looked at side by side; the catalog answers each in well under a millisecond.
-constexpr std::size_t members_under_way_max = 16;
 
 class leader_duties_state {
  public:
@@ -57,7 +50,7 @@ class leader_duties_state {
                                            leader_duties_needs needs) {
     settings_ = std::move(settings);
     needs_ = std::move(needs);
-    heard_.emplace(settings_.hearing, settings_.self.node(), now());
+    members_.emplace(settings_.members, settings_.self, now());
     self_->send(needs_.raft_peer, m::SubscribeToLeadership{});
     if (needs_.pool)
       self_->send(needs_.pool, m::SubscribeToMembers{});
@@ -71,7 +64,7 @@ class leader_duties_state {
         // From the state machine.
         [this](const m::ChangeSet&) {
           if (leads_)  // a follower's state is also replaced when it only catches up
-            heard_->on_restore(now());
+            members_->on_restore(now());
           begin_anew();
         },
         // From its own timer.
@@ -86,14 +79,6 @@ class leader_duties_state {
     time_point due = time_point::max();
     failure_streak failures = {};
     bool under_way = false;
-  };
-  // Members being brought into the catalog.
-  struct round {
-    std::vector<m::Member> members;
-    node_names names = {};
-    std::size_t next = 0;
-    std::size_t under_way = 0;
-    bool failed = false;
   };
 
   void on_leadership(const m::LeadershipChanged& change) {
@@ -111,7 +96,9 @@ class leader_duties_state {
     ++leadership_;
     timetable_ = {};
     const auto due = leads_ ? now() : time_point::max();
-    members_ = tombstones_ = {.due = due};
+    members_->stop();
+    member_retry_ = {};
+    member_round_ = tombstones_ = {.due = due};
     authority_ = {.due = settings_.connect_enabled ? due : time_point::max()};
     access_ = {.due = settings_.access_control ? due : time_point::max()};
     queue_bootstrap_entries();
@@ -133,22 +120,17 @@ class leader_duties_state {
     const auto reloaded = needs_.reloaded->load();
     if (entries_.under_way || std::exchange(adopted_, reloaded) == reloaded)
       return;
-    settings_.self = reloaded->self;
+    members_->set_self(reloaded->self);
     settings_.bootstrap_entries = reloaded->bootstrap_entries;
     queue_bootstrap_entries();
-    // A round may have written this node's old metadata back.
-    members_changed_ = members_.under_way;
-    members_.due = now();
   }
 
   void on_member_event(const m::MemberEvent& event) {
-    heard_->take(event, now());
-    for (const auto& member : event.members()) {
-      if (heard_->is_present(member.name()))
-        removed_.erase(member.name());
-    }
-    members_changed_ = members_changed_ || members_.under_way;
-    members_.due = now();
+    members_->take(event, now());
+    // An event without members means that other servers are foreign now.
+    if (leads_)
+      member_round_.due = std::min(member_round_.due,
+                                   event.members().empty() ? now() : members_->next_round(now()));
     run_what_is_due();
   }
 
@@ -161,8 +143,9 @@ class leader_duties_state {
     if (!leads_)
       return;
     adopt_reload();
-    if (begin(members_))
-      reconcile_members();
+    if (begin(member_round_))
+      begin_member_round();
+    reconcile_members();
     if (begin(entries_))
       bootstrap_next_entry();
     if (begin(authority_))
@@ -188,6 +171,11 @@ class leader_duties_state {
   }
 
   void failed(duty& what, const char* name_of_duty, const caf::error& why) {
+    delay(what, name_of_duty, why);
+    run_what_is_due();
+  }
+
+  void delay(duty& what, const char* name_of_duty, const caf::error& why) {
     log::warn("leader: {}, will retry: {}", name_of_duty, text_of(why));
     retry_later(what, fmt::format("{}: {}", name_of_duty, text_of(why)));
   }
@@ -197,7 +185,6 @@ class leader_duties_state {
     what.due =
         now() + backoff{settings_.retry_min, settings_.retry_max, 0}.delay(
                     what.failures, "A task of the leader", {m::errc::failed, std::move(why)}, 0);
-    run_what_is_due();
   }
 
   // Asks, and goes on only under the leadership that asked.
@@ -232,146 +219,65 @@ class leader_duties_state {
 
   // -- members -----------------------------------------------------------------
 
-  void reconcile_members() {
-    ask<m::Members>(
-        needs_.agent_self, m::MembersQuery{},
-        [this](const m::Members& answer) {
-          round_ = {.members = {answer.members().begin(), answer.members().end()}};
-          round_.names = node_names(round_.members);
-          for (auto& member : round_.members) {
-            if (is_foreign(member))  // or discovery would list it as a server
-              member.set_status(m::Member::LEFT);
-          }
-          if (settings_.keeps_saved_health)
-            next_members();
-          else
-            add_forgotten();
-        },
-        [this](const caf::error& why) { failed(members_, "failed to list gossip members", why); });
-  }
-
-  bool is_foreign(const m::Member& member) const {
-    return settings_.is_foreign && settings_.is_foreign(member.name());
-  }
-
-  // Whoever has a serfHealth was a member, also if the pool does not know it any more.
-  void add_forgotten() {
+  // The response also shows that this leader has applied its predecessors' writes, so from then on
+  // its state may be read directly.
+  void begin_member_round() {
     m::ChecksInStateQuery query;
     query.set_state("any");
     query.set_check_id(std::string(m::serf_health_id));
     ask<m::HealthChecks>(
         needs_.router, std::move(query),
         [this](const m::HealthChecks& checks) {
-          for (const auto& forgotten : forgotten_members(round_.members, checks))
-            add_forgotten_member(forgotten);
-          next_members();
+          members_->begin_round(checks);
+          done(member_round_,
+               std::min(now() + settings_.reconcile_interval, members_->next_round(now())));
         },
-        [this](const caf::error& why) { failed(members_, "failed to read the catalog", why); });
+        [this](const caf::error& why) {
+          failed(member_round_, "failed to read the catalog", why);
+        });
   }
 
-  void add_forgotten_member(const std::string& node) {
-    switch (heard_->of(node, now())) {
-      case hearsay::gone:
-        round_.members.push_back(left_member(node));
-        break;
-      case hearsay::failed:
-        round_.members.push_back(silent_member(node));
-        break;
-      case hearsay::present:  // since the pool was asked; the next round has it
-      case hearsay::too_early:
-        break;
+  void reconcile_members() {
+    if (member_retry_.due <= now()) {
+      member_retry_.due = time_point::max();
+      members_->retry_failures();
     }
+    if (members_->next_due() <= now())
+      propose_member_updates();
+    if (!members_->has_failures())
+      member_retry_ = {};
   }
 
-  void next_members() {
-    while (round_.next < round_.members.size() && round_.under_way < members_under_way_max) {
-      ++round_.under_way;
-      read_services(round_.members[round_.next++]);
+  void propose_member_updates() {
+    const auto catalog = storage::read_transaction::open(*needs_.state);
+    if (!catalog) {
+      members_->stop();
+      return delay(member_round_, "failed to read the catalog", to_caf(catalog.error()));
     }
-    if (round_.under_way > 0)
-      return;
-    if (round_.failed)
-      failed(members_, "failed to reconcile a member with the catalog", last_error_);
-    else
-      done(members_, std::exchange(members_changed_, false)
-                         ? now()
-                         : std::min({now() + settings_.reconcile_interval,
-                                     heard_->next_change(now()), end_of_removal_pauses()}));
+    for (auto& update : members_->next(*catalog, now()))
+      propose_steps(std::make_shared<const member_update>(std::move(update)), 0);
+    if (const auto& unreadable = catalog->failed())
+      retry_members(to_caf(*unreadable));
   }
 
-  void member_ended() {
-    --round_.under_way;
-    next_members();
+  void retry_members(const caf::error& why) {
+    if (member_retry_.due == time_point::max())  // else it joins the next retry
+      delay(member_retry_, "failed to reconcile a member with the catalog", why);
   }
 
-  void member_failed(const caf::error& why) {
-    round_.failed = true;
-    last_error_ = why;
-    member_ended();
-  }
-
-  void read_services(const m::Member& member) {
-    m::NodeServicesQuery query;
-    query.set_node(member.name());
-    ask<m::NodeServices>(
-        needs_.router, std::move(query),
-        [this, member](const m::NodeServices& services) {
-          read_checks(member,
-                      m::is_of_node(services, member.name()) ? services : m::NodeServices());
-        },
-        [this](const caf::error& why) { member_failed(why); });
-  }
-
-  void read_checks(const m::Member& member, const m::NodeServices& services) {
-    m::NodeChecksQuery query;
-    query.set_node(member.name());
-    ask<m::HealthChecks>(
-        needs_.router, std::move(query),
-        [this, member, services](const m::HealthChecks& checks) {
-          bring_in_line(member, {services, checks});
-        },
-        [this](const caf::error& why) { member_failed(why); });
-  }
-
-  void bring_in_line(const m::Member& member, const member_rows& rows) {
-    // Who left may have come back since the pool was asked.
-    const bool is_back = member.status() == m::Member::LEFT && heard_->is_present(member.name()) &&
-                         !is_foreign(member);
-    if (is_back || round_.names.has_another(member, rows))
-      return member_ended();
-    auto steps = reconcile_steps(member, rows, settings_.self);
-    if (steps.empty() || (member.status() == m::Member::LEFT && !may_remove(member.name())))
-      return member_ended();
-    propose_steps(steps, 0);
-  }
-
-  bool may_remove(const std::string& node) {
-    const auto [last, is_first] = removed_.try_emplace(node, now());
-    if (is_first || last->second + settings_.removal_pause <= now()) {
-      last->second = now();
-      return true;
+  void propose_steps(const std::shared_ptr<const member_update>& update, std::size_t next) {
+    if (next == update->steps.size()) {
+      members_->on_outcome(update->name, true);
+      return run_what_is_due();
     }
-    return false;
-  }
-
-  time_point end_of_removal_pauses() {
-    auto first = time_point::max();
-    std::erase_if(removed_, [&](const auto& each) {
-      const auto end = each.second + settings_.removal_pause;
-      if (end > now())
-        first = std::min(first, end);
-      return end <= now();
-    });
-    return first;
-  }
-
-  void propose_steps(const std::vector<m::Command>& steps, std::size_t next) {
-    if (next == steps.size())
-      return member_ended();
     propose(
-        steps[next],
-        [this, steps, next](const m::CommandResult&) { propose_steps(steps, next + 1); },
-        [this](const caf::error& why) { member_failed(why); });
+        update->steps[next],
+        [this, update, next](const m::CommandResult&) { propose_steps(update, next + 1); },
+        [this, update](const caf::error& why) {
+          members_->on_outcome(update->name, false);
+          retry_members(why);
+          run_what_is_due();
+        });
   }
 
   // -- config_entries.bootstrap ---------------------------------------------------
@@ -425,9 +331,9 @@ class leader_duties_state {
       authority_.due = now();
     bootstrap_.restart();
     if (bootstrap_.empty())
-      done(entries_, time_point::max());
-    else
-      retry_later(entries_, "config_entries.bootstrap: an entry cannot be created");
+      return done(entries_, time_point::max());
+    retry_later(entries_, "config_entries.bootstrap: an entry cannot be created");
+    run_what_is_due();
   }
 
   // -- the certificate authority --------------------------------------------------
@@ -552,8 +458,9 @@ class leader_duties_state {
   time_point now() const { return self_->clock().now(); }
 
   void schedule_tick() {
-    auto next = time_point::max();
-    for (const auto* what : {&members_, &authority_, &tombstones_, &access_, &entries_}) {
+    auto next = members_->next_due();
+    for (const auto* what :
+         {&member_round_, &member_retry_, &authority_, &tombstones_, &access_, &entries_}) {
       if (!what->under_way)
         next = std::min(next, what->due);
     }
@@ -567,8 +474,8 @@ class leader_duties_state {
   bool leads_ = false;
   std::uint64_t term_ = 0;
   std::uint64_t leadership_ = 0;  // counts its changes
-  bool members_changed_ = false;  // since the round under way asked who is there
-  duty members_;
+  duty member_round_;
+  duty member_retry_;
   duty authority_;
   duty tombstones_;
   duty access_;
@@ -578,10 +485,7 @@ class leader_duties_state {
   acl_duty<leader_duties_state> acls_{this};
   bool authority_configured_ = false;
   expiry_announcer expiry_;
-  round round_;
-  std::map<std::string, time_point> removed_;  // who left, and when that was written
-  std::optional<heard_members> heard_;
-  caf::error last_error_;
+  std::optional<member_reconciler> members_;
   tombstone_timetable timetable_;
   next_tick<m::DutyTick> tick_;
 };

@@ -14,9 +14,8 @@
 
 #include <caf/actor_system.hpp>
 
-#include "actors/agent/interface.hpp"
 #include "actors/cluster/interface.hpp"
-#include "actors/cluster/leader/heard_members.hpp"
+#include "actors/cluster/leader/member_reconciler.hpp"
 #include "actors/gossip_member/interface.hpp"
 #include "actors/raft_peer/interface.hpp"
 #include "actors/runtime/latest.hpp"
@@ -42,12 +41,7 @@ struct leader_duties_settings {
   std::chrono::nanoseconds expiry_interval = std::chrono::seconds{60};
   std::chrono::nanoseconds roots_interval = std::chrono::seconds{10};  // expiry, retired roots
   std::chrono::nanoseconds reconcile_interval = std::chrono::seconds{60};
-  // Who left and writes again is back, though the pool has not told yet: no second removal so soon.
-  std::chrono::nanoseconds removal_pause = std::chrono::seconds{5};
-  hearing_options hearing;
-  bool keeps_saved_health = false;  // in a drill, no other node is in the pool
-  // Whether this member is a server of another cluster.
-  std::function<bool(const std::string& node)> is_foreign;
+  reconcile_options members;
   std::chrono::nanoseconds tombstone_interval = m::limits::tombstone_granularity;
   // A duty that failed is tried again after this, twice as much each time up to the maximum.
   std::chrono::nanoseconds retry_min = std::chrono::milliseconds{50};
@@ -63,9 +57,9 @@ struct reloaded_duties {
 struct leader_duties_needs {
   raft_peer_actor raft_peer;  // subscribed to for the leadership, asked for the applied index
   router_actor router;
-  agent_self_actor agent_self;  // knows the members
+  const storage::environment* state = nullptr;
   std::function<std::int64_t()> unix_now_s;
-  gossip_member_actor pool = {};  // tells at once who comes and goes; none: the interval finds it
+  gossip_member_actor pool = {};  // subscribed to for its members
   // Tells when the state is replaced by a saved one, which lacks what was done since.
   state_machine_actor state_machine = {};
   // The CA on this server's disk, with its key, if there is one.

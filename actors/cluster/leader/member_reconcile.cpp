@@ -2,11 +2,7 @@
 
 #include <algorithm>
 #include <charconv>
-#include <set>
 #include <string>
-#include <string_view>
-
-#include <google/protobuf/util/message_differencer.h>
 
 #include "messages/catalog/check_ids.hpp"
 #include "messages/catalog/owned_tags.hpp"
@@ -16,7 +12,6 @@ namespace troupe::actors {
 
 namespace {
 
-using google::protobuf::util::MessageDifferencer;
 using messages::HealthCheck;
 using messages::Member;
 using messages::Node;
@@ -77,7 +72,10 @@ HealthCheck serf_health(const Member& member) {
 
 Node wanted_node(const Member& member, const member_rows& rows, const Node& self) {
   Node node = member.name() == self.node() ? self : rows.services.node();
-  if (const auto id = messages::tag_of(member, "id"); !id.empty())
+  // The catalog refuses another ID for a name that is passing, which would leave a dead host
+  // healthy.
+  const bool keeps_id = member.status() == Member::FAILED && !node.id().empty();
+  if (const auto id = messages::tag_of(member, "id"); !id.empty() && !keeps_id)
     node.set_id(id);
   if (const auto version = version_of(messages::tag_of(member, "build")); !version.empty())
     (*node.mutable_meta())["consul-version"] = version;
@@ -90,29 +88,29 @@ Node wanted_node(const Member& member, const member_rows& rows, const Node& self
   return node;
 }
 
+bool are_equal(const google::protobuf::Map<std::string, std::string>& one,
+               const google::protobuf::Map<std::string, std::string>& other) {
+  return one.size() == other.size() && std::all_of(one.begin(), one.end(), [&](const auto& pair) {
+           const auto found = other.find(pair.first);
+           return found != other.end() && found->second == pair.second;
+         });
+}
+
+// Compares what node_registration() writes.
 bool has_node(const member_rows& rows, const Node& wanted) {
-  if (!rows.services.has_node() || rows.services.node().node().empty())
-    return false;
-  Node row = rows.services.node();
-  row.clear_create_index();
-  row.clear_modify_index();
-  row.set_datacenter(wanted.datacenter());
-  Node other = wanted;
-  row.mutable_locality();
-  other.mutable_locality();
-  return MessageDifferencer::Equals(row, other);
+  const auto& row = rows.services.node();
+  return !row.node().empty() && row.node() == wanted.node() && row.id() == wanted.id() &&
+         row.address() == wanted.address() &&
+         are_equal(row.tagged_addresses(), wanted.tagged_addresses()) &&
+         are_equal(row.meta(), wanted.meta()) &&
+         row.locality().SerializeAsString() == wanted.locality().SerializeAsString();
 }
 
 bool has_service(const member_rows& rows, const NodeService& wanted) {
   const auto& services = rows.services.services();
   return std::any_of(services.begin(), services.end(), [&](const NodeService& row) {
-    if (row.id() != wanted.id() || row.port() != wanted.port() ||
-        row.meta_size() != wanted.meta_size())
-      return false;
-    return std::all_of(wanted.meta().begin(), wanted.meta().end(), [&](const auto& pair) {
-      const auto found = row.meta().find(pair.first);
-      return found != row.meta().end() && found->second == pair.second;
-    });
+    return row.id() == wanted.id() && row.port() == wanted.port() &&
+           are_equal(row.meta(), wanted.meta());
   });
 }
 
@@ -208,19 +206,6 @@ std::optional<messages::Command> reconcile_left(const Member& member, const memb
 }
 
 }  // namespace
-
-std::vector<std::string> forgotten_members(const std::vector<Member>& members,
-                                           const messages::HealthChecks& checks) {
-  std::set<std::string_view> known;
-  for (const auto& each : members)
-    known.insert(each.name());
-  std::vector<std::string> forgotten;
-  for (const auto& check : checks.checks()) {
-    if (check.check_id() == serf_health_id && !known.contains(check.node()))
-      forgotten.push_back(check.node());
-  }
-  return forgotten;
-}
 
 Member left_member(const std::string& name) {
   Member member;

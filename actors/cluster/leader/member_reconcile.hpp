@@ -37,10 +37,6 @@ std::optional<messages::Command> free_name(const messages::Member& member, const
 std::vector<messages::Command> reconcile_steps(const messages::Member& member,
                                                const member_rows& rows, const messages::Node& self);
 
-// Nodes that were members, for they have the check serfHealth, and are none any more. `checks`: all
-// of the catalog.
-std::vector<std::string> forgotten_members(const std::vector<messages::Member>& members,
-                                           const messages::HealthChecks& checks);
 // A member of that name that has left, or that is silent; of this one the catalog knows the rest.
 messages::Member left_member(const std::string& name);
 messages::Member silent_member(const std::string& name);

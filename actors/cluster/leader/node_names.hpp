@@ -5,8 +5,9 @@
 // letter case alone are one node as well.
 #pragma once
 
-#include <map>
+#include <set>
 #include <string>
+#include <tuple>
 #include <vector>
 
 #include "actors/cluster/leader/member_reconcile.hpp"
@@ -15,8 +16,10 @@ namespace troupe::actors {
 
 class node_names {
  public:
-  node_names() = default;
-  explicit node_names(const std::vector<messages::Member>& members);
+  void add(const messages::Member& member);
+  void remove(const messages::Member& member);  // as it was added
+  // Of members with the same ID, or the same name in another letter case, in any status.
+  std::vector<std::string> other_names(const messages::Member& member) const;
 
   // The node of this member is present under another name: the catalog has nothing to learn of this
   // one. Where both seem to live, for the old one has not failed yet, that goes for both: the node
@@ -24,8 +27,12 @@ class node_names {
   bool has_another(const messages::Member& member, const member_rows& rows) const;
 
  private:
-  std::multimap<std::string, std::string> by_id_;
-  std::multimap<std::string, std::string> by_letters_;
+  // The ID or the folded name; whether the member is absent, so that those present come first;
+  // name.
+  using index = std::set<std::tuple<std::string, bool, std::string>>;
+
+  index by_id_;
+  index by_letters_;
 };
 
 }  // namespace troupe::actors

@@ -235,8 +235,7 @@ struct server_actors : node_base, server_handles {
 
   messages::result<void> start();
   void start_replicators(const actors::router_actor& router);
-  void start_leader_duties(const actors::router_actor& router,
-                           const actors::agent_self_actor& self);
+  void start_leader_duties(const actors::router_actor& router);
   std::optional<raft_departure> departure() const;  // unset on a client agent
 
  private:

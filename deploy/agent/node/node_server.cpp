@@ -260,8 +260,7 @@ void server_actors::start_replicators(const actors::router_actor& router) {
                                                {config.token_replication, acl_replication}));
 }
 
-void server_actors::start_leader_duties(const actors::router_actor& router,
-                                        const actors::agent_self_actor& self) {
+void server_actors::start_leader_duties(const actors::router_actor& router) {
   actors::leader_duties_settings settings_of_it;
   settings_of_it.self = catalog_node(config, data.id);
   settings_of_it.connect_enabled = config.connect.enabled;
@@ -274,20 +273,20 @@ void server_actors::start_leader_duties(const actors::router_actor& router,
     settings_of_it.initial_management = config.acl.tokens.initial_management;
   if (data.is_primary())
     settings_of_it.bootstrap_entries = config.bootstrap_entries;
-  settings_of_it.keeps_saved_health = !config.drill.empty();
-  settings_of_it.is_foreign = [known = view.nodes](const std::string& node) {
+  settings_of_it.members.keeps_saved_health = !config.drill.empty();
+  settings_of_it.members.is_foreign = [known = view.nodes](const std::string& node) {
     return known->is_foreign(node);
   };
-  settings_of_it.hearing.silence_is_absence = config.reconnect_timeout;
+  settings_of_it.members.hearing.silence_is_absence = config.reconnect_timeout;
   // Servers that start from a snapshot may meet each other long before its agents find them.
-  if (auto& hearing = settings_of_it.hearing; !config.snapshot_digest.empty())
+  if (auto& hearing = settings_of_it.members.hearing; !config.snapshot_digest.empty())
     hearing.silence_max = hearing.silence_after_meeting = hearing.silence_after_restore;
   duties = host.own(actors::spawn_leader_duties(
       *host.system, std::move(settings_of_it),
-      {raft.peer, router, self, [] { return actors::unix_now_ns() / 1'000'000'000; },
-       members.gossip->lan(), raft.state_machine,
-       [path = data.directory->path()] { return load_local_ca(path); }, reloaded_duties,
-       random_uuid}));
+      {raft.peer, router, &data.storage.machine->state(),
+       [] { return actors::unix_now_ns() / 1'000'000'000; }, members.gossip->lan(),
+       raft.state_machine, [path = data.directory->path()] { return load_local_ca(path); },
+       reloaded_duties, random_uuid}));
 }
 
 }  // namespace troupe::agent

@@ -6,6 +6,7 @@
 
 #include "actors/cluster/requests.hpp"
 #include "tests/actors/agent/registry/test_router.hpp"
+#include "tests/storage/replica.hpp"
 
 namespace troupe::actors::leader_duties_actor_cases {
 namespace {
@@ -20,33 +21,21 @@ class leader_duties_test : public testing::Test {
     settings.self.set_id("id-1");
     settings.self.set_address("127.0.0.1");
     settings.self.set_datacenter("dc1");
-    settings.hearing.silence_max = 0s;
+    settings.members.hearing.silence_max = 0s;
     settings.ca_cluster_id = "11111111-2222-3333-4444-555555555555";
     raft = world.system.spawn([] {
       return tests::played<raft_peer_actor>(
           [](const m::RaftStatusQuery&) { return m::RaftStatus{}; });
     });
-    self_actor = world.system.spawn([this] {
-      return tests::played<agent_self_actor>([this](const m::MembersQuery&) {
-        m::Members members = others;
-        auto& own = *members.add_members();
-        own.set_name("n1");
-        own.set_addr("127.0.0.1");
-        own.set_status(1);
-        (*own.mutable_tags())["role"] = "consul";
-        (*own.mutable_tags())["port"] = "8300";
-        return members;
-      });
-    });
     router = tests::spawn_test_router(world.system, script);
-    duties = spawn_leader_duties(world.system, settings,
-                                 {raft, router, self_actor, [] { return std::int64_t{1000}; }});
-    world.run();
+    duties = spawn_leader_duties(
+        world.system, settings,
+        {raft, router, &stored.machine().state(), [] { return std::int64_t{1000}; }});
+    hears(m::MemberEvent::JOINED, "n1");
   }
   ~leader_duties_test() override {
     caf::anon_send_exit(duties, caf::exit_reason::user_shutdown);
     caf::anon_send_exit(raft, caf::exit_reason::user_shutdown);
-    caf::anon_send_exit(self_actor, caf::exit_reason::user_shutdown);
     world.run();
   }
   void leads(bool does, std::uint64_t term = 1) {
@@ -66,16 +55,20 @@ class leader_duties_test : public testing::Test {
   void hears(m::MemberEvent::Kind kind, const std::string& node) {
     m::MemberEvent event;
     event.set_kind(kind);
-    event.add_members()->set_name(node);
+    auto& member = *event.add_members();
+    member.set_name(node);
+    member.set_addr("127.0.0.1");
+    member.set_status(kind == m::MemberEvent::LEFT ? m::Member::LEFT : m::Member::ALIVE);
+    (*member.mutable_tags())["role"] = node == "n1" ? "consul" : "node";
     caf::anon_send(duties, event);
     world.run();
   }
 
+  tests::temporary_directory folder;
+  storage::tests::replica stored{folder.path()};  // no proposal reaches it
   tests::virtual_system world;
-  m::Members others;
   tests::router_script script;
   raft_peer_actor raft;
-  agent_self_actor self_actor;
   router_actor router;
   leader_duties_actor duties;
 };
@@ -120,20 +113,40 @@ TEST_F(leader_duties_test, what_failed_is_tried_again_soon_and_ends_with_the_lea
 }
 
 TEST_F(leader_duties_test, who_left_and_writes_again_is_not_removed_again_at_once) {
-  auto& left = *others.add_members();
-  left.set_name("c1");
-  left.set_status(m::Member::LEFT);
-  script.services.mutable_node()->set_node("c1");
+  m::Command registration;
+  registration.mutable_register_()->set_node("c1");
+  registration.mutable_register_()->set_address("127.0.0.1");
+  stored.run(registration);
+  hears(m::MemberEvent::LEFT, "c1");
   leads(true);
   EXPECT_EQ(removals("c1"), 1);
   for (int i = 0; i < 20; ++i)
     hears(m::MemberEvent::UPDATED, "c2");
+  hears(m::MemberEvent::LEFT, "c1");
   EXPECT_EQ(removals("c1"), 1) << "its rows are there because it is back";
   world.advance(5s);
   EXPECT_EQ(removals("c1"), 2) << "it was not";
   hears(m::MemberEvent::JOINED, "c1");
   hears(m::MemberEvent::LEFT, "c1");
   EXPECT_EQ(removals("c1"), 3) << "it left once more";
+}
+
+TEST_F(leader_duties_test, a_failed_update_is_retried_with_backoff_and_delays_no_other_member) {
+  script.roots.set_active_root_id("aa:bb");
+  script.refused_service = "consul";  // which only the server has
+  leads(true);
+  EXPECT_EQ(script.refusals, 1);
+  for (const auto pause : {50ms, 100ms, 200ms})
+    world.advance(pause);
+  EXPECT_EQ(script.refusals, 4);
+  hears(m::MemberEvent::JOINED, "c1");
+  ASSERT_EQ(script.proposed.size(), 1U);
+  EXPECT_EQ(script.proposed[0].register_().node(), "c1");
+  EXPECT_EQ(script.refusals, 4);
+  script.refused_service.clear();
+  world.advance(400ms);
+  ASSERT_EQ(script.proposed.size(), 2U) << "the retry is of the server alone";
+  EXPECT_EQ(script.proposed[1].register_().node(), "n1");
 }
 
 TEST_F(leader_duties_test, members_are_looked_at_every_minute) {

@@ -139,17 +139,7 @@ TEST(member_reconcile, a_name_in_another_letter_case_is_another_member) {
   EXPECT_EQ(renamed->register_().node(), "c1");
 }
 
-TEST(member_reconcile, forgotten_are_those_with_a_serf_health_that_the_pool_does_not_know) {
-  messages::HealthChecks checks;
-  for (const auto& [node, id] : {std::pair{"n1", "serfHealth"},
-                                 {"gone", "serfHealth"},
-                                 {"gone", "web"},
-                                 {"external", "web"}}) {
-    auto& check = *checks.add_checks();
-    check.set_node(node);
-    check.set_check_id(id);
-  }
-  EXPECT_EQ(forgotten_members({member("n1", 4, "node")}, checks), std::vector<std::string>{"gone"});
+TEST(member_reconcile, a_forgotten_member_is_deregistered) {
   member_rows rows;
   rows.services.mutable_node()->set_node("gone");
   const auto command = reconcile_member(left_member("gone"), rows, self());
