@@ -1,4 +1,4 @@
-"""The recovery guide needs six commands and no change of a file by hand; `data-dir recover` does the offline steps."""
+"""The recovery guide needs seven commands and no change of a file by hand; `data-dir recover` does the offline steps."""
 
 import os
 import pathlib
@@ -21,7 +21,7 @@ from support.sites import site
 pytestmark = pytest.mark.safety
 
 GUIDE = "recovery.md"
-SIX = {"status", "data-dir recover", "agent", "operator cluster accept", "secure token", "secure join"}
+COMMANDS = {"status", "data-dir recover", "agent", "operator cluster accept", "secure token", "secure join", "secure federate"}
 
 
 def recover(server, *flags):
@@ -33,14 +33,14 @@ def rebuild_flags(folder):
     return start.replace("backup.snap", str(folder / "backup.snap")).split()[3:]
 
 
-def test_the_guide_is_short_and_needs_six_commands_and_no_file_change():
+def test_the_guide_is_short_and_needs_seven_commands_and_no_file_change():
     text = (runbook.PAGES / GUIDE).read_text()
     assert len(text.splitlines()) <= 172 and len(text.split()) <= 1224 and "```" not in text
     typed = re.findall(r"^ {4,}(\S.*)", text, re.M)
     assert [line for line in typed if not re.fullmatch(r"(troupe|systemctl) [\w ./=:-]+", line)] == []
     # A bare `troupe secure` says how a datacenter was set up.
     typed += [each for each in re.findall(r"`(troupe [^`]*)`", text) if each != "troupe secure"]
-    assert {re.match(r"troupe((?: [a-z][a-z-]*)+)", line)[1].strip() for line in typed if line.startswith("troupe")} == SIX
+    assert {re.match(r"troupe((?: [a-z][a-z-]*)+)", line)[1].strip() for line in typed if line.startswith("troupe")} == COMMANDS
     files = re.findall(r"`([^` ]*(?:/|\.[a-z]|-state|-check|-id)[^` ]*)`", text)
     assert set(files) <= {"damaged/", "peers.json"}, "the first is where data goes, and the second is left to the reference"
 

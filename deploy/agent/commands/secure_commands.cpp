@@ -201,10 +201,36 @@ bool may_join_despite(const failure& why, const secure_node& node, const termina
   return !is_new;
 }
 
+// Empty: the token suits the flags.
+std::string token_mismatch(const certificates::join_token& claims, bool is_server, bool rebuilds) {
+  if (claims.ends_unix_s < actors::unix_now_ns() / certificates::ns_a_second)
+    return claims.federation
+               ? "The federation token has expired. Repeat `troupe secure federate` in the primary."
+               : fmt::format(
+                     "The join token has expired. Run `troupe secure token{}` on a "
+                     "server to create a new one.",
+                     is_server ? " -server" : "");
+  if (is_server && !claims.for_servers)
+    return "This join token is not valid for servers. Create one with `troupe secure token "
+           "-server`.";
+  if (!is_server && claims.federation)
+    return "This is a federation token, for a server: add -server.";
+  if (rebuilds && (!claims.federation || claims.uses < 2))
+    return "-rebuild needs a token for several servers, from `troupe secure federate -rebuild "
+           "-uses=SERVERS`. For any other token, omit it.";
+  return {};
+}
+
 int join(command_context& ctx) {
   secure_node node;
+  bool rebuilds = false;
   add_node_flags(ctx.flags, node);
-  ctx.flags.add("server", &node.server, "Configure this node as a server.");
+  ctx.flags.add("server", &node.server, "Configure this node as a server.")
+      .add("retry-join", &node.retry_join,
+           "Address or cloud auto-join entry to write into retry_join. Can be repeated.")
+      .add("rebuild", &rebuilds,
+           "Bootstrap a lost secondary datacenter together with the other servers that use this "
+           "token of `secure federate -rebuild`. They find each other by retry_join.");
   if (const auto done = ctx.parse_without_client())
     return *done;
   if (ctx.flags.rest().size() != 1)
@@ -215,16 +241,9 @@ int join(command_context& ctx) {
     return ctx.fail(said.error().detail + ". The token is incomplete: copy the whole line.");
   if (!said)
     return ctx.fail(said.error().detail);
-  if (said->ends_unix_s < actors::unix_now_ns() / certificates::ns_a_second)
-    return ctx.fail(
-        fmt::format("The join token has expired. Run `troupe secure token{}` on a "
-                    "server to create a new one.",
-                    node.server ? " -server" : ""));
-  if (node.server && !said->for_servers)
-    return ctx.fail(
-        "This join token is not valid for servers. Create one with `troupe secure token -server`.");
-  if (!node.server && said->federation)
-    return ctx.fail("This is a federation token, for a server: add -server.");
+  if (const auto mismatch = token_mismatch(*said, node.server, rebuilds); !mismatch.empty())
+    return ctx.fail(mismatch);
+  node.bootstrap_expect = rebuilds ? said->uses : 0;
   std::error_code ignored;
   if (node.server && !said->federation && !fs::exists(node.settings_file(), ignored) &&
       leads_own_cluster(data_dir_of(node)))

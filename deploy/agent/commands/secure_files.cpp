@@ -5,6 +5,7 @@
 #include <vector>
 
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
@@ -54,16 +55,22 @@ result<void> make_private_folder(const fs::path& folder) {
 std::string node_settings(const secure_node& node, const std::string& datacenter) {
   auto text = fmt::format(R"(datacenter       = {}
 server           = {}
-bootstrap_expect = 0
+bootstrap_expect = {}
 bind_addr        = {}
 )",
-                          messages::go_quote(datacenter), node.server,
+                          messages::go_quote(datacenter), node.server, node.bootstrap_expect,
                           messages::go_quote(node.bind.empty() ? "0.0.0.0" : node.bind));
   std::error_code ignored;
   if (!node.data_dir.empty())
     text +=
         "data_dir         = " + messages::go_quote(fs::absolute(node.data_dir, ignored).string()) +
         "\n";
+  std::vector<std::string> quoted;
+  quoted.reserve(node.retry_join.size());
+  for (const auto& address : node.retry_join)
+    quoted.push_back(messages::go_quote(address));
+  if (!quoted.empty())
+    text += fmt::format("retry_join       = [{}]\n", fmt::join(quoted, ", "));
   return text + "ports { https = 8501 }\n";
 }
 
@@ -90,8 +97,41 @@ std::string joining_settings(const secure_node& node, const std::string& token,
       node_settings(node, datacenter), messages::go_quote(token));
 }
 
+bool has_cluster_data(const secure_node& node) {
+  const auto data_dir = data_dir_of(node);
+  std::error_code ignored;
+  return !data_dir.empty() && fs::exists(fs::path(data_dir) / "cluster-id", ignored);
+}
+
+result<void> check_rebuilding_server(const secure_node& node) {
+  if (has_cluster_data(node))
+    return failure{
+        errc::conflict,
+        fmt::format("{0} holds a cluster's data. To keep it, see recovery.md#quorum-loss in the "
+                    "manual. To drop it, stop the agent, and run `troupe data-dir recover -reset "
+                    "{0}`.",
+                    data_dir_of(node))};
+  std::vector<std::string> skipped;
+  const auto configured = load_config_paths({node.config_dir}, "", skipped);
+  if (node.retry_join.empty() && (!configured || configured->retry_join().empty()))
+    return failure{errc::bad_request,
+                   "The new servers must find each other: add -retry-join=ADDRESS for each one."};
+  return {};
+}
+
+// Lets a server that has no data bootstrap the token's datacenter, alone or with the others.
+result<void> prepare_bootstrap(const secure_node& node,
+                               const messages::certificates::join_token& claims) {
+  if (node.bootstrap_expect > 0)
+    return check_rebuilding_server(node);
+  if (!claims.federation || !claims.federation->creates_datacenter || has_cluster_data(node))
+    return {};
+  return allow_one_bootstrap(node);
+}
+
 result<void> replace_join_token(secure_node node, const std::string& token,
-                                const std::string& datacenter) {
+                                const messages::certificates::join_token& claims) {
+  const auto& datacenter = claims.datacenter;
   const auto file = node.settings_file();
   auto text = actors::read_text_file(file);
   if (!text)
@@ -109,16 +149,29 @@ result<void> replace_join_token(secure_node node, const std::string& token,
                     node.server ? "server" : "client", datacenter)};
   const auto& old_token = before->auto_config().intro_token();
   const auto at = old_token.empty() ? std::string::npos : text->find(old_token);
-  if (at != std::string::npos && (node.bind.empty() || node.bind == before->bind_addr()) &&
-      (node.data_dir.empty() || node.data_dir == before->data_dir()))
-    return write_secret(file, text->replace(at, old_token.size(), token));
-  // A first server's file has the only copy of the first management token.
-  if (auto saved = write_secret(file.string() + ".old", *text); !saved)
-    return saved;
+  const std::vector<std::string> old_joins(before->retry_join().begin(),
+                                           before->retry_join().end());
   if (node.bind.empty())
     node.bind = before->bind_addr();
   if (node.data_dir.empty())
     node.data_dir = before->data_dir();
+  if (node.retry_join.empty())
+    node.retry_join = old_joins;
+  const bool creates =
+      node.bootstrap_expect > 0 || (claims.federation && claims.federation->creates_datacenter);
+  const bool keeps_expect =
+      !creates || std::cmp_equal(node.bootstrap_expect, before->bootstrap_expect());
+  // The same command again must not allow a second bootstrap.
+  if (token != old_token || !keeps_expect) {
+    if (auto prepared = prepare_bootstrap(node, claims); !prepared)
+      return prepared;
+  }
+  if (at != std::string::npos && node.bind == before->bind_addr() &&
+      node.data_dir == before->data_dir() && node.retry_join == old_joins && keeps_expect)
+    return write_secret(file, text->replace(at, old_token.size(), token));
+  // A first server's file has the only copy of the first management token.
+  if (auto saved = write_secret(file.string() + ".old", *text); !saved)
+    return saved;
   return write_secret(file, joining_settings(node, token, datacenter));
 }
 
@@ -185,13 +238,19 @@ result<void> write_joining_node(secure_node node, const std::string& token,
   const auto file = node.settings_file();
   std::error_code ignored;
   if (fs::exists(file, ignored))
-    return replace_join_token(std::move(node), token, said.datacenter);
-  if (said.federation && !said.federation->creates_datacenter)
-    return failure{errc::conflict, "This token renews an existing server of " + said.datacenter +
-                                       ", but there is no " + file.string() + "."};
+    return replace_join_token(std::move(node), token, said);
+  if (said.federation && !said.federation->creates_datacenter && node.bootstrap_expect == 0)
+    return failure{
+        errc::conflict,
+        fmt::format(
+            "This token renews an existing server of {0}, but there is no {1}.\n"
+            "To add a server, run `troupe secure token -server` in {0}. If {0} has lost all "
+            "of its servers, run `troupe secure federate -rebuild -uses=SERVERS {0}` in the "
+            "primary, and use the whole command that it prints.",
+            said.datacenter, file.string())};
   auto written = make_private_folder(node.config_dir);
-  if (written && said.federation)
-    written = allow_one_bootstrap(node);
+  if (written)
+    written = prepare_bootstrap(node, said);
   return written ? write_secret(file, joining_settings(node, token, said.datacenter)) : written;
 }
 

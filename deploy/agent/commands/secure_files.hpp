@@ -1,9 +1,11 @@
 // The configuration files that `troupe secure` and `troupe secure join` write.
 #pragma once
 
+#include <cstdint>
 #include <filesystem>
 #include <string>
 #include <string_view>
+#include <vector>
 
 #include "messages/ca/connect.pb.h"
 #include "messages/ca/join_token.hpp"
@@ -20,6 +22,8 @@ struct secure_node {
   std::string data_dir;  // empty: not given
   std::string bind;      // empty: not given
   bool server = false;
+  std::vector<std::string> retry_join;
+  std::uint32_t bootstrap_expect = 0;  // of servers that rebuild a secondary datacenter together
 
   std::filesystem::path settings_file() const {
     return std::filesystem::path(config_dir) / secure_settings_name;
@@ -36,8 +40,8 @@ struct new_datacenter {
 // Fails if the node is already configured.
 messages::result<void> write_first_server(const secure_node& node, const new_datacenter& made);
 
-// Of a node that is already configured, only the token is replaced; its datacenter and role must
-// match. `said`: what `token` holds.
+// A node that is already configured keeps the settings that `node` omits; its datacenter and role
+// must match. `said`: what `token` holds.
 messages::result<void> write_joining_node(secure_node node, const std::string& token,
                                           const messages::certificates::join_token& said);
 

@@ -24,6 +24,10 @@ actors::history::settings history_settings_of(const agent_config& config) {
     own.disposable_data = config.disposable_data;
   if (!config.default_intention_policy.empty())
     own.intentions_allow = config.default_intention_policy == "allow";
+  // A rebuilt secondary has only the primary's intentions, and denies until it has replicated them.
+  // The rule for ACLs already refuses an older copy.
+  if (config.primary_datacenter != config.datacenter && own.acls_enabled && own.acls_deny)
+    own.uses_intentions = config.default_intention_policy == "allow";
   return own;
 }
 
