@@ -199,6 +199,24 @@ def wait_for_the_snapshot(dc, *agents):
 
 
 @pytest.mark.long
+def test_secured_servers_count_as_a_running_quorum_until_they_are_emptied(agents, tmp_path):
+    dc = sealed_datacenter(agents, tmp_path, uses=2)
+    others = [dc.join("second", "-server"), dc.join("third", "-server")]
+    dc.wait_for_voters(3)
+    dc.first.kill()
+    assert "a majority of its servers is running" in recover(dc.first).stderr
+    for server in others:
+        server.kill()
+    for server in others:
+        assert recover(server, "-reset", "-force").returncode == 0
+        begin = len(server.log_text())
+        server.start(wait=False)
+        wait_for(lambda server=server, begin=begin: "agent running!" in server.log_text()[begin:], what="the start")
+    done = recover(dc.first)
+    assert done.returncode == 0, done.stderr
+
+
+@pytest.mark.long
 def test_secured_servers_are_rebuilt_without_the_first(agents, tmp_path):
     dc, (_, *others), client, _ = secured_with_a_snapshot(agents, tmp_path)
     for server in others:

@@ -131,10 +131,8 @@ def test_a_copy_from_before_a_real_recovery_takes_no_data(agents, tmp_path):
         started = server.log_text().count("agent running!")
         server.start(wait=False)
         wait_for(lambda server=server, started=started: server.log_text().count("agent running!") > started, what="the start")
-    recover = [BINARY, "data-dir", "recover"]
-    refused = subprocess.run([*recover, survivor.data_dir], capture_output=True, text=True)
-    assert refused.returncode == 1 and "Unless they were emptied" in refused.stderr
-    subprocess.run([*recover, "-force", survivor.data_dir], capture_output=True, check=True)
+    # Servers that run without data are no quorum.
+    subprocess.run([BINARY, "data-dir", "recover", survivor.data_dir], check=True)
     survivor.start()
     wait_until_healthy(survivor)
     keys = write_keys(survivor, range(20))
