@@ -7,11 +7,27 @@
 #include "actors/rpc/writes.hpp"
 #include "actors/runtime/errors.hpp"
 #include "actors/runtime/own_request.hpp"
+#include "messages/ca/join_token.hpp"
 #include "messages/command.pb.h"
 
 namespace troupe::actors::router {
 
 using messages::errc;
+
+namespace {
+
+// The datacenter that a federation token creates, if a server of it is alive; else empty.
+std::string running_datacenter_of(const m::EnrollRequest& request, const other_servers& others) {
+  if (!request.federates() || !others.of)
+    return {};
+  const auto token = m::certificates::read_join_token(request.intro_token());
+  if (!token || !token->federation || !token->federation->creates_datacenter)
+    return {};
+  const auto alive = others.of(token->datacenter);
+  return alive && !alive->empty() ? token->datacenter : std::string();
+}
+
+}  // namespace
 
 enrollment::enrollment(router_state& router, caf::strong_actor_ptr keep, m::EnrollRequest request,
                        promise answer)
@@ -23,6 +39,9 @@ enrollment::enrollment(router_state& router, caf::strong_actor_ptr keep, m::Enro
 void enrollment::start(state_reader_actor reader, outside_asker ask_outside) {
   reader_ = std::move(reader);
   ask_outside_ = std::move(ask_outside);
+  running_datacenter_ = running_datacenter_of(request_, router_.needs().others);
+  if (!running_datacenter_.empty())
+    request_.clear_request();  // so the token is only verified
   look();
 }
 
@@ -37,6 +56,12 @@ void enrollment::on_found(m::Enrolled& found) {
     return refuse(to_caf({static_cast<errc>(found.refused_with()), found.why()}));
   if (found.has_use())
     return write_use(std::move(found));
+  if (!running_datacenter_.empty())
+    return refuse(
+        to_caf({errc::forbidden, "this token would create a second cluster, because " +
+                                     running_datacenter_ +
+                                     " has a running server: run `troupe secure token "
+                                     "-server` there, and use the command that it prints"}));
   if (!found.has_to_ask()) {
     promise_.deliver(std::move(found));
     return;

@@ -52,13 +52,19 @@ result<bool> check_first_server(const agent_config& config,
     return config.bootstrap_expect == 0;
   if (!has_nothing_to_start_from(config, directory))
     return false;
+  const auto token = configured_join_token(config);
+  const std::string rebuild =
+      token && token->federation
+          ? "run `troupe secure federate -rebuild " + config.datacenter + "` in the primary."
+          : "start this one once with -bootstrap.";
   return failure{
       errc::conflict,
       (marked ? std::string() : marked.error().detail + "\n") + "This server has no data in " +
           config.data_dir + ", and will not bootstrap a second cluster.\n" +
           "To rejoin the datacenter, run `troupe secure token -server` on a running server, then "
           "run the printed join command on this node.\n"
-          "If the datacenter has no other server, start this one once with -bootstrap."};
+          "If the datacenter has no other server, " +
+          rebuild};
 }
 
 void renew_server_certificate(const agent_config& config) {
@@ -150,7 +156,8 @@ result<agent_config> prepare_enrolled_start(agent_config config, const enrollmen
     actors::log::warn(
         "agent: -bootstrap cannot rebuild a datacenter from a join token, which needs a running "
         "server; use the first server's configuration, as "
-        "reference/recovery.md#rebuild-a-secured-datacenter in the manual describes");
+        "reference/recovery.md#rebuild-a-secured-datacenter in the manual describes, or for a "
+        "secondary datacenter run `troupe secure federate -rebuild` in the primary");
   renew_server_certificate(config);
   const auto enrolled = enroll_if_needed(config, *directory, wait);
   if (!enrolled)
