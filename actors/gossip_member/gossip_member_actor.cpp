@@ -10,6 +10,7 @@
 #include "actors/gossip_member/serf/snapshot_file.hpp"
 #include "actors/runtime/conditions.hpp"
 #include "actors/runtime/errors.hpp"
+#include "actors/runtime/exceptions.hpp"
 #include "actors/telemetry/log.hpp"
 #include "messages/gossip/exclusion_settings.hpp"
 #include "messages/limits/gossip.hpp"
@@ -43,6 +44,18 @@ void publish_observed(std::size_t nodes) {
       .set(static_cast<double>(nodes));
 }
 
+using list_decoder_actor = caf::typed_actor<caf::replies_to<m::MembersQuery>::with<m::Members>>;
+
+// Responds once, and ends.
+list_decoder_actor::behavior_type list_decoder(list_decoder_actor::pointer self,
+                                               gossip::serf::member_list members) {
+  exceptions_are_fatal(*self);
+  return {[self, members = std::move(members)](const m::MembersQuery&) mutable {
+    self->quit();
+    return gossip::to_message(gossip::serf::described(std::move(members)));
+  }};
+}
+
 }  // namespace
 
 gossip_member::behavior_type gossip_member::make_behavior() {
@@ -66,7 +79,9 @@ gossip_member::behavior_type gossip_member::make_behavior() {
       monitor(current_sender());
   };
   return {
-      [this](const m::MembersQuery&) { return gossip::to_message(pool_->serf().members()); },
+      [this](const m::MembersQuery&) { return on_members(); },
+      [this](const pool_servers_query&) { return gossip::to_message(pool_->serf().servers()); },
+      [this](const pool_member_query& query) { return find_member(query.name); },
       [this](const m::JoinPool& request) { return on_join(request); },
       [this](const m::ForceLeave& request) { return on_force_leave(request); },
       [this](const m::LeavePool&) { return on_leave(); },
@@ -121,6 +136,24 @@ void gossip_member::on_exit() {
 }
 
 // -- asked ---------------------------------------------------------------------------------
+
+// This thread also carries Raft's links, so a long list is decoded on the scheduler's threads.
+caf::result<m::Members> gossip_member::on_members() {
+  constexpr std::size_t short_list_max = 32;
+  auto members = pool_->serf().list_members();
+  if (members.size() <= short_list_max)
+    return gossip::to_message(gossip::serf::described(std::move(members)));
+  auto promise = make_response_promise<m::Members>();
+  promise.delegate(system().spawn(list_decoder, std::move(members)), m::MembersQuery{});
+  return promise;
+}
+
+m::Members gossip_member::find_member(const std::string& shown) const {
+  m::Members found;
+  if (const auto member = pool_->serf().find(known_name(shown)))
+    *found.add_members() = gossip::to_message(*member);
+  return found;
+}
 
 caf::result<m::Done> gossip_member::on_leave() {
   if (pool_->is_name_taken())  // its holder would be taken to have left
@@ -341,10 +374,11 @@ void gossip_member::answer_held() {
 }
 
 template <class Message>
-void gossip_member::tell(const std::set<caf::strong_actor_ptr>& whom, const Message& what) {
+void gossip_member::tell(const std::set<caf::strong_actor_ptr>& whom, Message what) {
+  const auto shared = caf::make_message(std::move(what));
   for (const auto& each : whom)
     if (each)
-      caf::anon_send(caf::actor_cast<caf::actor>(each), what);
+      caf::anon_send(caf::actor_cast<caf::actor>(each), shared);
 }
 
 void gossip_member::tell_subscribers() {
@@ -352,8 +386,8 @@ void gossip_member::tell_subscribers() {
   for (const auto& event : news.member_events)
     metrics_.count(event.kind);
   if (!members_subscribers_.empty())
-    for (const auto& event : gossip::to_messages(news.member_events))
-      tell(members_subscribers_, event);
+    for (auto& event : gossip::to_messages(news.member_events))
+      tell(members_subscribers_, std::move(event));
   for (const auto& event : news.user_events) {
     metrics_.events.add();
     tell(event_subscribers_, gossip::to_message(event));

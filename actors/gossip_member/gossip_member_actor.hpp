@@ -73,6 +73,8 @@ class gossip_member : public io_actor<gossip_member_actor> {
 
   // -- asked -------------------------------------------------------------------
 
+  caf::result<m::Members> on_members();
+  m::Members find_member(const std::string& shown) const;
   caf::result<m::PoolJoined> on_join(const m::JoinPool& request);
   caf::result<m::Done> on_leave();
   caf::result<m::Done> on_force_leave(const m::ForceLeave& request);
@@ -114,7 +116,7 @@ class gossip_member : public io_actor<gossip_member_actor> {
   gossip::swim::time_point next_deadline() const;
   void arm();
   template <class Message>
-  void tell(const std::set<caf::strong_actor_ptr>& whom, const Message& what);
+  void tell(const std::set<caf::strong_actor_ptr>& whom, Message what);
   gossip::swim::time_point now() const;
 
   std::shared_ptr<parts> parts_;

@@ -1,6 +1,10 @@
 // The actors of the gossip pools.
 #pragma once
 
+#include <string>
+
+#include <caf/allowed_unsafe_message_type.hpp>
+
 #include "actors/rpc/interface.hpp"
 #include "messages/agent/agent.pb.h"
 #include "messages/cluster/raft.pb.h"
@@ -10,9 +14,19 @@
 
 namespace troupe::actors {
 
+// The members with the tag role=consul, in any status, by name.
+struct pool_servers_query {};
+// The member that is displayed with this name, if there is one.
+struct pool_member_query {
+  std::string name;
+};
+
 // This node in one gossip pool: who is there, who failed, who left. On an io_thread, one a pool.
 using gossip_member_actor = caf::typed_actor<
+    // All members, by name. A MemberEvent that is newer than the response may arrive before it.
     caf::replies_to<m::MembersQuery>::with<m::Members>,
+    caf::replies_to<pool_servers_query>::with<m::Members>,
+    caf::replies_to<pool_member_query>::with<m::Members>,
     caf::replies_to<m::JoinPool>::with<m::PoolJoined>,
     caf::replies_to<m::ForceLeave>::with<m::Done>, caf::replies_to<m::LeavePool>::with<m::Done>,
     caf::replies_to<m::SetTags>::with<m::Done>,
@@ -80,3 +94,6 @@ template <>
 struct handler<answerer::node_excluder> : std::type_identity<node_excluder_actor> {};
 
 }  // namespace troupe::actors
+
+CAF_ALLOW_UNSAFE_MESSAGE_TYPE(troupe::actors::pool_servers_query)
+CAF_ALLOW_UNSAFE_MESSAGE_TYPE(troupe::actors::pool_member_query)

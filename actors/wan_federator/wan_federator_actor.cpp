@@ -64,7 +64,7 @@ class wan_federator_state {
              .coordinates = {}};
     ask<m::Members>(needs_.wan, as_this_node<m::MembersQuery>(), [this](m::Members& members) {
       seen_.wan = std::move(members);
-      ask<m::Members>(needs_.lan, as_this_node<m::MembersQuery>(), [this](m::Members& near) {
+      ask<m::Members>(needs_.lan, pool_servers_query{}, [this](m::Members& near) {
         seen_.lan = std::move(near);
         ask<m::PoolCoordinates>(needs_.wan, m::PoolCoordinatesQuery{},
                                 [this](m::PoolCoordinates& coordinates) {

@@ -156,11 +156,10 @@ class autopilot_state {
   }
 
   void look_at_pool() {
-    ask<m::Members>(needs_.pool, as_this_node<m::MembersQuery>(),
-                    [this](const m::Members& members) {
-                      add_members(members, round_->facts.servers);
-                      ask_servers();
-                    });
+    ask<m::Members>(needs_.pool, pool_servers_query{}, [this](const m::Members& members) {
+      add_members(members, round_->facts.servers);
+      ask_servers();
+    });
   }
 
   void ask_servers() {

@@ -59,11 +59,11 @@ std::function<void(const std::string& id)> make_rejoiner(
       self->attach_functor([is_running] { is_running->store(false); });
       self->monitor(pool);
       self->set_down_handler([self](const caf::down_msg&) { self->quit(); });
-      self->delayed_send(self, delay, as_this_node<m::MembersQuery>());
+      self->delayed_send(self, delay, pool_servers_query{});
       const auto rejoin = [self, pool, id](const m::Members& members) {
         rejoin_if_listed(pool, members, id, self);
       };
-      return {[self, pool, rejoin](const m::MembersQuery& query) {
+      return {[self, pool, rejoin](const pool_servers_query& query) {
         self->request(pool, caf::infinite, query).then(rejoin);
       }};
     });

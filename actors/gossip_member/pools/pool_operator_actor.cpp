@@ -115,10 +115,10 @@ class pool_operator_state {
     const auto fail = [promise = one.promise](const caf::error& why) mutable {
       promise.deliver(why);
     };
-    self_->request(pool, local_timeout, as_this_node<m::MembersQuery>())
+    self_->request(pool, local_timeout, pool_member_query{member})
         .then(
             [this, one, pool = pool, member = member](const m::Members& members) mutable {
-              if (has_member(members, member))
+              if (!members.members().empty())
                 make_leave(std::move(one), pool, member);
               else
                 look_in_next_pool(std::move(one));

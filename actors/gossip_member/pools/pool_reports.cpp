@@ -1,6 +1,5 @@
 #include "actors/gossip_member/pools/pool_reports.hpp"
 
-#include <algorithm>
 #include <map>
 #include <utility>
 
@@ -65,11 +64,6 @@ m::DatacenterMaps datacenter_maps(const m::PoolCoordinates& wan) {
     }
   }
   return maps;
-}
-
-bool has_member(const m::Members& pool, const std::string& name) {
-  return std::any_of(pool.members().begin(), pool.members().end(),
-                     [&](const auto& member) { return member.name() == name; });
 }
 
 }  // namespace troupe::actors::pools

@@ -23,6 +23,4 @@ messages::PoolKeyring keyring_report(const pool_name& pool, const messages::fail
 // datacenters are called node.datacenter; here they are by their node's name.
 messages::DatacenterMaps datacenter_maps(const messages::PoolCoordinates& wan);
 
-bool has_member(const messages::Members& pool, const std::string& name);
-
 }  // namespace troupe::actors::pools

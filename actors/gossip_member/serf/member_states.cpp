@@ -20,7 +20,7 @@ void member_states::on_joined(shared_member who, time_point now) {
     return;
   }
   bring_back(*known, now);
-  known->facts = std::move(who);
+  set_facts(*known, std::move(who));
   tell(member_event_kind::joined, *known);
 }
 
@@ -32,8 +32,16 @@ void member_states::add(shared_member who, time_point now) {
     if (early->kind == intent_kind::leave)
       made.status = member_status::leaving;
   }
-  made.facts = std::move(who);
+  set_facts(made, std::move(who));
   tell(member_event_kind::joined, members_.add(std::move(made)));
+}
+
+void member_states::set_facts(record& known, shared_member who) {
+  if (wire::find_tag(who->meta, "role") == "consul")
+    servers_.insert(who->name);
+  else
+    servers_.erase(who->name);
+  known.facts = std::move(who);
 }
 
 void member_states::bring_back(record& known, time_point now) {
@@ -49,7 +57,7 @@ void member_states::on_updated(shared_member who) {
   auto* known = members_.find(who->name);
   if (known == nullptr)
     return;
-  known->facts = std::move(who);
+  set_facts(*known, std::move(who));
   tell(member_event_kind::updated, *known);
 }
 
@@ -123,6 +131,7 @@ void member_states::prune(const std::string& name, time_point now) {
 void member_states::erase(const std::string& name) {
   failed_.erase(name);
   left_.erase(name);
+  servers_.erase(name);
   prunes_.erase(name);
   tell(member_event_kind::reaped, *members_.find(name));
   members_.erase(name);
@@ -151,11 +160,10 @@ nanoseconds member_states::kept_for(const record& gone) const {
   const auto& tag = settings_.reconnect_timeout_tag;
   if (tag.empty())
     return settings_.reconnect_timeout;
-  const auto tags = wire::decode_tags(gone.facts->meta).value_or(tag_map{});
-  const auto own = tags.find(tag);
-  if (own == tags.end())
+  const auto own = wire::find_tag(gone.facts->meta, tag);
+  if (!own)
     return settings_.reconnect_timeout;
-  const auto said = messages::parse_go_duration(own->second);
+  const auto said = messages::parse_go_duration(*own);
   return said && said->count() > 0 ? *said : settings_.reconnect_timeout;
 }
 

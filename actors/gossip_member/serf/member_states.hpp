@@ -81,6 +81,7 @@ class member_states {
   const member_records<record>& all() const { return members_; }
   const std::set<std::string, std::less<>>& failed() const { return failed_; }
   const std::set<std::string, std::less<>>& left() const { return left_; }
+  const std::set<std::string, std::less<>>& servers() const { return servers_; }
   // Those the failure detector holds for alive.
   std::size_t alive_count() const { return members_.size() - failed_.size() - left_.size(); }
   std::uint64_t flaps() const { return flaps_; }
@@ -90,6 +91,7 @@ class member_states {
 
  private:
   void add(shared_member who, time_point now);
+  void set_facts(record& known, shared_member who);
   void bring_back(record& known, time_point now);
   void set_left(record& known);
   void prune(const std::string& name, time_point now);
@@ -102,6 +104,7 @@ class member_states {
   member_records<record> members_;
   std::set<std::string, std::less<>> failed_;  // subsets of members_
   std::set<std::string, std::less<>> left_;
+  std::set<std::string, std::less<>> servers_;
   std::map<std::string, time_point, std::less<>> prunes_;  // when to forget a leaving member
   recent_intents intents_;
   std::uint64_t flaps_ = 0;

@@ -268,13 +268,22 @@ const std::string& serf_core::ack_payload() const {
 }
 
 std::vector<member> serf_core::members() const {
-  std::vector<member> all;
+  return described(list_members());
+}
+
+member_list serf_core::list_members() const {
+  member_list all;
   all.reserve(state_->members.all().size());
   for (const auto& known : state_->members.all())
-    all.push_back(known.described());
-  std::sort(all.begin(), all.end(),
-            [](const member& a, const member& b) { return a.name < b.name; });
+    all.emplace_back(known.facts, known.status);
   return all;
+}
+
+std::vector<member> serf_core::servers() const {
+  std::vector<member> found;
+  for (const auto& name : state_->members.servers())
+    found.push_back(state_->members.find(name)->described());
+  return found;
 }
 
 std::optional<member> serf_core::find(std::string_view name) const {

@@ -175,6 +175,8 @@ class serf_core {
   // -- what it knows -----------------------------------------------------------
 
   std::vector<member> members() const;  // by name
+  member_list list_members() const;
+  std::vector<member> servers() const;  // those with the tag role=consul, by name
   std::optional<member> find(std::string_view name) const;
   // The meta to start swim_core with.
   const std::string& own_meta() const;

@@ -1,5 +1,7 @@
 #include "actors/gossip_member/serf/serf_types.hpp"
 
+#include <algorithm>
+
 namespace troupe::actors::gossip::serf {
 
 const char* to_text(member_status status) {
@@ -25,6 +27,16 @@ member described(const swim_member& about, member_status status) {
           .protocol = about.protocol,
           .delegate = about.delegate,
           .status = status};
+}
+
+std::vector<member> described(member_list members) {
+  std::ranges::sort(
+      members, {}, [](const auto& each) -> auto& { return each.first->name; });
+  std::vector<member> all;
+  all.reserve(members.size());
+  for (const auto& [about, status] : members)
+    all.push_back(described(*about, status));
+  return all;
 }
 
 }  // namespace troupe::actors::gossip::serf

@@ -8,6 +8,7 @@
 #include <memory>
 #include <random>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "actors/gossip_member/endpoint.hpp"
@@ -65,6 +66,10 @@ struct member_event {
 
 // With the tags decoded; those that do not decode are none.
 member described(const swim_member& about, member_status status);
+
+// Costs a pointer a member to make, and any thread may read it.
+using member_list = std::vector<std::pair<shared_member, member_status>>;
+std::vector<member> described(member_list members);  // by name
 
 struct user_event {
   std::string name;

@@ -44,6 +44,15 @@ bool are_tags(std::string_view meta) {
   return for_each_tag(meta, [](std::string_view, std::string_view) {});
 }
 
+std::optional<std::string_view> find_tag(std::string_view meta, std::string_view name) {
+  std::optional<std::string_view> found;
+  const bool are_whole = for_each_tag(meta, [&](std::string_view key, std::string_view value) {
+    if (key == name)
+      found = value;
+  });
+  return are_whole ? found : std::nullopt;
+}
+
 std::string encode_tags(const tag_map& tags) {
   std::string meta;
   byte_sink sink{meta};

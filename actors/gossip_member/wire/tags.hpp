@@ -15,6 +15,8 @@ using tag_map = std::map<std::string, std::string, std::less<>>;
 // no tags. Nothing if it does not decode.
 std::optional<tag_map> decode_tags(std::string_view meta);
 bool are_tags(std::string_view meta);  // whether it decodes
+// As in decode_tags(), but it allocates nothing: the value points into `meta`.
+std::optional<std::string_view> find_tag(std::string_view meta, std::string_view name);
 
 // May be longer than limits::pool_tags_bytes_max: that is the caller's to refuse.
 std::string encode_tags(const tag_map& tags);

@@ -45,11 +45,11 @@ class pool_operator_test : public testing::Test {
     };
     return world_.system.spawn([&pool, note] {
       return tests::played<gossip_member_actor>(
-          [&pool](const m::MembersQuery&) {
-            m::Members all;
-            for (const auto& each : pool.members)
-              all.add_members()->set_name(each);
-            return all;
+          [&pool](const actors::pool_member_query& query) {
+            m::Members found;
+            if (std::ranges::count(pool.members, query.name) > 0)
+              found.add_members()->set_name(query.name);
+            return found;
           },
           [note](const m::JoinPool& join) {
             note("join " + join.addresses(0));

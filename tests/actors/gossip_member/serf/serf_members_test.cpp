@@ -31,6 +31,46 @@ TEST(serf_members, who_is_gone_without_a_word_failed) {
   EXPECT_EQ(core.status("m2"), member_status::failed);
 }
 
+TEST(serf_members, the_servers_follow_tags_and_status) {
+  one_core core;
+  const auto servers = [&] {
+    std::vector<std::string> found;
+    for (const auto& each : core->servers())
+      found.push_back(fmt::format("{} {}", each.name, to_text(each.status)));
+    return found;
+  };
+  const tag_map server{{"role", "consul"}};
+  const tag_map client{{"role", "node"}};
+  core->on_member_joined(member_number(4, server), core.now());
+  core->on_member_joined(member_number(3, client), core.now());
+  core->on_member_joined(member_number(2, server), core.now());
+  core.hear(wire::leave_intent{5, "m4"});
+  core->on_member_gone("m2", core.now());
+  EXPECT_THAT(servers(), ElementsAre("m2 failed", "m4 leaving"));
+  core->on_member_joined(member_number(2, client), core.now());
+  core->on_member_updated(member_number(3, server), core.now());
+  core->on_member_gone("m4", core.now());
+  EXPECT_THAT(servers(), ElementsAre("m3 alive", "m4 left"));
+  core->force_leave("m4", true, core.now());
+  EXPECT_THAT(servers(), ElementsAre("m3 alive"));
+}
+
+TEST(serf_members, a_list_keeps_the_members_as_they_were) {
+  one_core core;
+  core.join(3, 3);
+  core.join(2, 2);
+  const auto list = core->list_members();
+  const auto before = core->members();
+  core->on_member_updated(member_number(2, {{"a", "b"}}), core.now());
+  core->on_member_gone("m3", core.now());
+  core->force_leave("m3", true, core.now());
+  EXPECT_THAT(core->members(), SizeIs(2));
+  EXPECT_EQ(described(list), before);
+  EXPECT_THAT(before,
+              ElementsAre(testing::Field(&member::name, "m1"), testing::Field(&member::name, "m2"),
+                          testing::Field(&member::name, "m3")));
+}
+
 TEST(serf_members, who_said_so_left) {
   one_core core;
   core.join(2, 2);
