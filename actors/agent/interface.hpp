@@ -24,6 +24,8 @@ using local_registry_actor = caf::typed_actor<
     caf::replies_to<m::LocalServiceQuery>::with<m::LocalService>,
     caf::replies_to<m::LocalChecksQuery>::with<m::LocalChecks>,
     caf::replies_to<m::LocalHealthQuery>::with<m::LocalHealth>,
+    // From agent_self: the section `agent` of the statistics.
+    caf::replies_to<m::AgentSelfQuery>::with<m::Stats>,
     // From the gateway: whoever waits with this ticket is gone.
     caf::reacts_to<m::CancelQuery>,
     // From the node: the first message of all, and on a reload. Answered at once, whether servers

@@ -4,6 +4,7 @@
 #include <iterator>
 #include <map>
 #include <set>
+#include <unordered_map>
 
 #include <google/protobuf/util/message_differencer.h>
 
@@ -46,25 +47,22 @@ NodeService comparable(NodeService service) {
   return service;
 }
 
-// The service's name and tags are the catalog's to fill in.
-HealthCheck comparable(HealthCheck check, bool with_output) {
-  check.clear_node();
-  check.clear_service_name();
-  check.clear_service_tags();
-  check.clear_create_index();
-  check.clear_modify_index();
-  check.mutable_definition();
-  if (!with_output)
-    check.clear_output();
-  return check;
-}
-
 bool same(const NodeService& a, const NodeService& b) {
   return MessageDifferencer::Equals(comparable(a), comparable(b));
 }
 
-bool same(const HealthCheck& a, const HealthCheck& b, bool with_output) {
-  return MessageDifferencer::Equals(comparable(a, with_output), comparable(b, with_output));
+// Without the node, the indexes and the service's name and tags, which the catalog fills in. Each
+// change of one check brings all of the node's here, and reflection would take ten times as long.
+bool same(const HealthCheck& own, const HealthCheck& row, bool with_output) {
+  return own.check_id() == row.check_id() && own.name() == row.name() &&
+         own.status() == row.status() && own.notes() == row.notes() &&
+         (!with_output || own.output() == row.output()) && own.service_id() == row.service_id() &&
+         own.type() == row.type() && own.interval() == row.interval() &&
+         own.timeout() == row.timeout() && own.exposed_port() == row.exposed_port() &&
+         own.peer_name() == row.peer_name() &&
+         HealthCheck::GetReflection()->GetUnknownFields(row).empty() &&
+         (own.definition().ByteSizeLong() + row.definition().ByteSizeLong() == 0 ||
+          MessageDifferencer::Equals(own.definition(), row.definition()));
 }
 
 bool same_node(const Node& a, const Node& b) {
@@ -268,7 +266,8 @@ void compare_with_catalog(local_state& state, const Node& node,
 
 bool shows_checks(const local_state& state, const messages::HealthChecks& catalog,
                   const std::set<std::string>& seen_before) {
-  std::map<std::string_view, const HealthCheck*> rows;
+  std::unordered_map<std::string_view, const HealthCheck*> rows;
+  rows.reserve(static_cast<std::size_t>(catalog.checks_size()));
   for (const auto& row : catalog.checks())
     rows.emplace(row.check_id(), &row);
   const auto may_be_hidden = [&](const std::string& id) {

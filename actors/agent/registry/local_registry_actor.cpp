@@ -54,6 +54,25 @@ m::result<void> check_storable(const local_registry_needs& needs, const service_
   return !main || plan.sidecar.empty() ? main : needs.check_storable(plan.sidecar.front().service);
 }
 
+m::Stats count_definitions(const local_state& state) {
+  int ttls = 0;
+  int monitors = 0;
+  for (const auto& [id, check] : state.checks()) {
+    const auto& type = check.shown.type();
+    if (type == "ttl")
+      ++ttls;
+    else if (!type.empty() && type != "maintenance")
+      ++monitors;
+  }
+  m::Stats stats;
+  auto& values = *stats.mutable_values();
+  values["services"] = std::to_string(state.services().size());
+  values["checks"] = std::to_string(state.checks().size());
+  values["check_ttls"] = std::to_string(ttls);
+  values["check_monitors"] = std::to_string(monitors);
+  return stats;
+}
+
 }  // namespace
 
 local_registry_state::local_registry_state(pointer self) : self_(self) {}
@@ -94,6 +113,8 @@ local_registry_actor::behavior_type local_registry_state::start(local_registry_s
       isolated(self_, &local_registry_state::on_checks),
       isolated(self_, &local_registry_state::on_health),
       [this](const m::CancelQuery& cancel) { on_cancel(cancel); },
+      // From agent_self.
+      [this](const m::AgentSelfQuery& query) { return on_stats(query); },
       // From the node, at the start and on a reload.
       [this](const m::ConfiguredDefinitions& all) { return on_configured(all); },
       // From a prober.
@@ -346,14 +367,24 @@ caf::result<m::LocalHealth> local_registry_state::on_health(const m::LocalHealth
   if (!allowed)
     return to_caf(allowed.error());
   m::LocalHealth answer;
+  if (!query.service_id().empty()) {
+    if (by_id != nullptr)
+      *answer.add_instances() = state_->health_of(*by_id);
+    return answer;
+  }
   for (const auto& [id, entry] : state_->services()) {
-    const bool asked_for = query.service_id().empty()
-                               ? entry.service.service() == query.service_name()
-                               : id == query.service_id();
-    if (asked_for)
+    if (entry.service.service() == query.service_name())
       *answer.add_instances() = state_->health_of(entry.service);
   }
   return answer;
+}
+
+caf::result<m::Stats> local_registry_state::on_stats(const m::AgentSelfQuery& query) {
+  if (auto allowed = authorize(needs_.access, query.context(), resource::agent,
+                               settings_.node.node(), access::read);
+      !allowed)
+    return to_caf(allowed.error());
+  return count_definitions(*state_);
 }
 
 void local_registry_state::on_cancel(const m::CancelQuery& cancel) {

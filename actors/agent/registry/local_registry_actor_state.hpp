@@ -120,6 +120,7 @@ class local_registry_state {
   caf::result<m::LocalService> on_service(const m::LocalServiceQuery& query);
   caf::result<m::LocalChecks> on_checks(const m::LocalChecksQuery& query);
   caf::result<m::LocalHealth> on_health(const m::LocalHealthQuery& query);
+  caf::result<m::Stats> on_stats(const m::AgentSelfQuery& query);
   void on_cancel(const m::CancelQuery& cancel);
 
   // -- from probers and from its own timer -----------------------------------

@@ -64,24 +64,8 @@ void add_raft_counters(const m::RaftStatus& raft, m::AgentSelf& self) {
   values["latest_configuration_index"] = std::to_string(raft.configuration_index());
 }
 
-void add_check_counters(const m::LocalChecks& checks, m::AgentSelf& self) {
-  int ttls = 0;
-  int monitors = 0;
-  for (const auto& [id, check] : checks.checks()) {
-    if (check.type() == "ttl")
-      ++ttls;
-    else if (!check.type().empty() && check.type() != "maintenance")
-      ++monitors;
-  }
-  auto& agent = *(*self.mutable_stats())["agent"].mutable_values();
-  agent["checks"] = std::to_string(checks.checks_size());
-  agent["check_ttls"] = std::to_string(ttls);
-  agent["check_monitors"] = std::to_string(monitors);
-}
-
-void add_service_count(const m::LocalServices& services, m::AgentSelf& self) {
-  auto& agent = *(*self.mutable_stats())["agent"].mutable_values();
-  agent["services"] = std::to_string(services.services_size());
+void add_registry_stats(const m::Stats& stats, m::AgentSelf& self) {
+  (*self.mutable_stats())["agent"].MergeFrom(stats);
 }
 
 void add_own_coordinate(const m::CoordinateEntry& own, m::AgentSelf& self) {
@@ -133,10 +117,7 @@ class agent_self_state {
     const auto reloaded = needs_.reloaded->load();
     const auto all = std::make_shared<self_report>(self_report{
         reloaded ? *reloaded : needs_.facts, self_->make_response_promise<m::AgentSelf>()});
-    gather<m::LocalServices>(all, needs_.registry, as_this_node<m::LocalServicesQuery>(),
-                             add_service_count);
-    gather<m::LocalChecks>(all, needs_.registry, as_this_node<m::LocalChecksQuery>(),
-                           add_check_counters);
+    gather<m::Stats>(all, needs_.registry, as_this_node<m::AgentSelfQuery>(), add_registry_stats);
     gather<m::RaftStatus>(all, needs_.raft_peer, as_this_node<m::RaftStatusQuery>(),
                           add_raft_counters);
     gather<m::CoordinateEntry>(all, needs_.lan, m::OwnCoordinateQuery{}, add_own_coordinate);
@@ -182,15 +163,15 @@ class agent_self_state {
     auto promise = self_->make_response_promise<m::Members>();
     const auto until = filter_deadline::clock::now() + patience_passed_on(patience_of(query));
     const auto show = [who = *found, filter = std::move(*filter), until, wan = query.wan(),
-                       promise](const m::Members& all) mutable {
+                       promise](m::Members& all) mutable {
       const filter_deadline deadline(until);
       m::Members answer;
       const auto select = [&] {
-        for (const auto& each : all.members()) {
+        for (auto& each : *all.mutable_members()) {
           if (who && !who->may.allow(resource::node, each.name(), access::read))
             answer.set_filtered(is_named(*who));
           else if (filter.matches(each))
-            *answer.add_members() = each;
+            *answer.add_members() = std::move(each);
         }
       };
       if (!completes(fault_area::read, "MembersQuery", select)) {
@@ -209,7 +190,8 @@ class agent_self_state {
     const auto& pool = query.wan() ? needs_.wan : needs_.lan;
     if (!pool) {
       auto nobody = show;
-      nobody({});
+      m::Members none;
+      nobody(none);
     } else {
       self_->request(pool, counters_timeout, as_this_node<m::MembersQuery>())
           .then(show, [promise](caf::error& why) mutable { promise.deliver(std::move(why)); });

@@ -221,6 +221,36 @@ TEST_F(catalog_diff_test, rows_of_another_node_are_not_taken_for_its_own) {
   EXPECT_EQ(steps[0].command.register_().service().id(), "web");
 }
 
+TEST_F(catalog_diff_test, each_field_of_a_check_is_compared_unless_the_catalog_fills_it_in) {
+  using google::protobuf::FieldDescriptor;
+  put_service("web", 80, true);
+  compare();
+  send();
+  catalog.checks["serfHealth"].set_check_id("serfHealth");
+  auto& row = catalog.checks.at("service:web");
+  const auto sent = row;
+  const auto& fields = *messages::HealthCheck::GetReflection();
+  std::vector<std::string> ignored;
+  for (int i = 0; i < messages::HealthCheck::descriptor()->field_count(); ++i) {
+    const auto* field = messages::HealthCheck::descriptor()->field(i);
+    row = sent;
+    if (field->is_repeated())
+      fields.AddString(&row, field, "other");
+    else if (field->cpp_type() == FieldDescriptor::CPPTYPE_STRING)
+      fields.SetString(&row, field, "other");
+    else if (field->cpp_type() == FieldDescriptor::CPPTYPE_INT32)
+      fields.SetInt32(&row, field, 77);
+    else if (field->cpp_type() == FieldDescriptor::CPPTYPE_UINT64)
+      fields.SetUInt64(&row, field, 77);
+    else if (field->name() == "definition")
+      row.mutable_definition()->set_tcp("other");
+    if (shows_checks(state, catalog.node_checks()))
+      ignored.push_back(field->name());
+  }
+  EXPECT_EQ(ignored, (std::vector<std::string>{"node", "service_name", "service_tags",
+                                               "create_index", "modify_index"}));
+}
+
 TEST_F(catalog_diff_test, a_check_that_others_changed_or_removed_is_seen) {
   put_service("web", 80, true);
   compare();

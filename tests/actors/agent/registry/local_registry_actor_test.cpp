@@ -113,6 +113,22 @@ TEST_F(local_registry_test, a_ttl_report_shows_at_once_and_an_echo_of_it_changes
   EXPECT_EQ(script.proposed.back().register_().checks(0).status(), "passing");
 }
 
+TEST_F(local_registry_test, counts_its_services_and_checks_by_type) {
+  start();
+  ASSERT_TRUE(register_service(web));
+  ASSERT_TRUE(register_service(R"({"Name": "db", "Checks": [
+      {"TCP": "127.0.0.1:1", "Interval": "1s"}, {"TTL": "1s"}, {"TTL": "2s"}]})"));
+  m::SetMaintenance maintenance;
+  maintenance.set_enable(true);
+  ASSERT_TRUE(ask<m::Done>(maintenance));
+  const auto stats = ask<m::Stats>(m::AgentSelfQuery{});
+  ASSERT_TRUE(stats);
+  using counts = std::map<std::string, std::string>;
+  EXPECT_EQ(
+      counts(stats->values().begin(), stats->values().end()),
+      (counts{{"services", "2"}, {"checks", "5"}, {"check_ttls", "3"}, {"check_monitors", "1"}}));
+}
+
 TEST_F(local_registry_test, watches_with_the_digest_of_its_checks_unless_it_has_written_since) {
   script.checks.add_checks()->set_check_id("serfHealth");
   start();
