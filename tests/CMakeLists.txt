@@ -55,5 +55,5 @@ troupe_test(gossip_scale FOLDERS bench/gossip_scale simulation/gossip LINK troup
 foreach(folder faults fuzz gossip simulation simulation/requests)
   add_subdirectory(${folder})
 endforeach()
-add_dependencies(test_programs bench_fleet bench_overload check_history gossip_node gossip_scale odd_peer
+add_dependencies(test_programs bench_fleet bench_mock_pool bench_overload check_history gossip_node gossip_scale odd_peer
   faulty_calls many_cores shifted_clock simulate simulate_requests slow_disk)
