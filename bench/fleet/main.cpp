@@ -1,21 +1,23 @@
-// Three real servers and thousands of simulated client agents; bench/README.md has the method.
+// Three real servers and a fleet of client agents; bench/README.md has the method.
 #include <algorithm>
+#include <cmath>
 #include <csignal>
 #include <cstdio>
 #include <ctime>
 #include <fstream>
-#include <future>
 #include <thread>
 
 #include <boost/asio/executor_work_guard.hpp>
-#include <boost/asio/post.hpp>
 #include <sys/resource.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "actors/gossip_member/wire/keyring.hpp"
 #include "actors/net/tls_stream.hpp"
-#include "bench/fleet/simulated_agent.hpp"
+#include "bench/fleet/hosts.hpp"
+#include "bench/fleet/turnover.hpp"
 #include "bench/support/datacenter_agents.hpp"
+#include "bench/support/kept_connection.hpp"
 #include "bench/support/load_client.hpp"
 #include "bench/support/usage.hpp"
 #include "bench/support/yardsticks.hpp"
@@ -30,7 +32,16 @@ using namespace std::chrono_literals;
 using std::chrono::steady_clock;
 
 constexpr const char* agent_secret = "5ca1e000-0000-4000-8000-000000000002";
-constexpr auto step_timeout = 300s;
+constexpr const char* root_secret = "5ca1e000-0000-4000-8000-000000000001";
+constexpr const char* gossip_key = "the fleet's gossip key, 32 bytes";
+
+struct fleet_options {
+  fleet_size size;
+  bool is_real = false;
+  double seconds = 120;  // of churn
+  double churn = 1;      // percent of the hosts in a minute
+  double batch = 0;      // hosts that reboot at a time
+};
 
 double seconds_between(steady_clock::time_point from, steady_clock::time_point to) {
   return std::chrono::duration<double>(to - from).count();
@@ -49,15 +60,18 @@ void write_certificates(const fs::path& home) {
   }
 }
 
-// The servers' default token is for this program's HTTP requests; agents present their own.
-std::string server_settings(const fs::path& home) {
-  const std::string root = "\"5ca1e000-0000-4000-8000-000000000001\"";
+// The servers' default token is for this program's requests; agents present their own.
+std::string settings_of(const std::string& role, const fs::path& home) {
+  const auto quoted = [](const std::string& text) { return '"' + text + '"'; };
+  const auto tokens = role == "server" ? "initial_management = " + quoted(root_secret) +
+                                             ", default = " + quoted(root_secret)
+                                       : "default = " + quoted(agent_secret);
   return "tls { internal_rpc { verify_incoming = true, verify_outgoing = true, "
-         "verify_server_hostname = true, ca_file = \"" +
-         (home / "ca.pem").string() + "\", cert_file = \"" + (home / "server.pem").string() +
-         "\", key_file = \"" + (home / "server-key.pem").string() +
-         "\" } }\nacl { enabled = true, default_policy = \"deny\", tokens { initial_management = " +
-         root + ", default = " + root + " } }";
+         "verify_server_hostname = true, ca_file = " +
+         quoted(home / "ca.pem") + ", cert_file = " + quoted(home / (role + ".pem")) +
+         ", key_file = " + quoted(home / (role + "-key.pem")) +
+         " } }\nacl { enabled = true, default_policy = \"deny\", tokens { " + tokens +
+         " } }\nencrypt = " + quoted(actors::gossip::print_key(gossip_key));
 }
 
 actors::net::stream_maker client_tls(const fs::path& home) {
@@ -82,10 +96,14 @@ double disk_megabytes(const fs::path& folder) {
 
 class fleet_run {
  public:
-  fleet_run(const std::string& binary, const fs::path& home, fleet_size size)
-      : home_(home), cluster_(binary, home, server_settings(home)) {
-    all_.size = size;
+  fleet_run(const std::string& binary, const fs::path& home, const fleet_options& options)
+      : binary_(binary),
+        home_(home),
+        options_(options),
+        cluster_(binary, home, settings_of("server", home)) {
+    all_.size = options.size;
     all_.token = agent_secret;
+    all_.gossip_key = gossip_key;
     all_.tls = client_tls(home);
   }
   fleet_run(const fleet_run&) = delete;
@@ -104,12 +122,15 @@ class fleet_run {
       const auto guard = boost::asio::make_work_guard(all_.io);
       all_.io.run();
     });
-    if (!register_all() || !watch_all())
+    if (!join_all() || !register_all() || !watch_all())
       return false;
     idle();
     report_servers("loaded");
-    const bool recovered = change() && change() && change() && kill_leader() && change() &&
-                           restart_killed() && reconnect_all() && change();
+    // A real agent does not show when its connections break or are back.
+    const bool recovered = change() && change() && change() &&
+                           (options_.is_real || (kill_leader() && change() && restart_killed() &&
+                                                 reconnect_all() && change())) &&
+                           churn() && reboot_all() && restart_servers();
     report_servers("at the end");
     return recovered;
   }
@@ -125,6 +146,7 @@ class fleet_run {
     int ping_timeouts = 0;
     int shed = 0;
     int failed = 0;
+    int refutations = 0;
   };
 
   totals measure() const {
@@ -139,6 +161,7 @@ class fleet_run {
     }
     now.shed = all_.shed;
     now.failed = all_.failed;
+    now.refutations = hosts_->refutations();
     return now;
   }
 
@@ -147,16 +170,22 @@ class fleet_run {
     const auto now = measure();
     const auto cpu = [&](std::size_t n) { return std::max(0.0, now.cpu.at(n) - before.cpu.at(n)); };
     const auto term = cluster_.term();
+    const auto leader = cluster_.leader();
+    const auto seconds = seconds_between(before.at, now.at);
     std::printf(
-        "%s: %s%.2f s; CPU s: servers %.2f %.2f %.2f, simulator %.2f; %.2f MB; dials %d, failed "
-        "dials %d, ping timeouts %d, shed %d, failed requests %d, elections %d\n",
-        step, is_done ? "" : "NOT DONE after ", seconds_between(before.at, now.at), cpu(0), cpu(1),
-        cpu(2), now.own_cpu - before.own_cpu, (now.bytes - before.bytes) / 1e6,
-        now.dials - before.dials, now.failed_dials - before.failed_dials,
-        now.ping_timeouts - before.ping_timeouts, now.shed - before.shed,
-        now.failed - before.failed, static_cast<int>(term - std::exchange(term_, term)));
+        "%s: %s%.2f s; CPU s: leader %.2f (%.3f cores), followers %.2f %.2f, this program %.2f; ",
+        step, is_done ? "" : "NOT DONE after ", seconds, cpu(leader), cpu(leader) / seconds,
+        cpu((leader + 1) % datacenter::servers), cpu((leader + 2) % datacenter::servers),
+        now.own_cpu - before.own_cpu);
+    if (!options_.is_real)
+      std::printf("%.2f MB; dials %d, failed dials %d, ping timeouts %d, shed %d, refutations %d, ",
+                  (now.bytes - before.bytes) / 1e6, now.dials - before.dials,
+                  now.failed_dials - before.failed_dials, now.ping_timeouts - before.ping_timeouts,
+                  now.shed - before.shed, now.refutations - before.refutations);
+    std::printf("failed requests %d, elections %d\n", now.failed - before.failed,
+                static_cast<int>(term - std::exchange(term_, term)));
     if (!is_done)
-      on_agents_thread([this] {
+      all_.run_and_wait([this] {
         std::printf("  %d agents registered, %d watches unconfirmed; last failure: %s\n",
                     all_.registered.load(), all_.unconfirmed_watches.load(),
                     all_.last_failure.c_str());
@@ -167,21 +196,25 @@ class fleet_run {
   void report_servers(const char* when) const {
     const auto leader = cluster_.leader();
     for (std::size_t n = 0; n < datacenter::servers; ++n) {
-      if (const auto* server = cluster_.process(n))
-        std::printf("  %s %zu, %s: %d connections; MB: %.0f anonymous, %.0f mapped, %.0f on disk\n",
-                    n == leader ? "leader" : "follower", n, when,
-                    all_.servers.at(n).counts.connections.load(), server->allocated_megabytes(),
-                    server->resident_megabytes() - server->allocated_megabytes(),
-                    disk_megabytes(home_ / ("agent-" + std::to_string(n))));
+      const auto* server = cluster_.process(n);
+      if (server == nullptr)
+        continue;
+      std::printf("  %s %zu, %s: ", n == leader ? "leader" : "follower", n, when);
+      if (!options_.is_real)
+        std::printf("%d connections; ", all_.servers.at(n).counts.connections.load());
+      std::printf("MB: %.0f anonymous, %.0f mapped, %.0f on disk\n", server->allocated_megabytes(),
+                  server->resident_megabytes() - server->allocated_megabytes(),
+                  disk_megabytes(home_ / ("agent-" + std::to_string(n))));
     }
   }
 
-  static bool eventually(const std::function<bool()>& condition) {
+  static bool eventually(const std::function<bool()>& condition,
+                         std::chrono::milliseconds pause = 10ms) {
     const auto deadline = steady_clock::now() + step_timeout;
     while (!condition()) {
       if (steady_clock::now() > deadline)
         return false;
-      usleep(10'000);
+      std::this_thread::sleep_for(pause);
     }
     return true;
   }
@@ -195,21 +228,22 @@ class fleet_run {
     return is_done;
   }
 
-  void on_agents_thread(const std::function<void()>& work) {
-    std::packaged_task<void()> task(work);
-    boost::asio::post(all_.io, [&task] { task(); });
-    task.get_future().wait();
-  }
+  // Its CPU time for this program's reads does not count as the leader's.
+  std::size_t follower() const { return (cluster_.leader() + 1) % datacenter::servers; }
 
-  // Real agents act in parallel: one that starts must not keep the others from their sockets.
-  void for_each_agent(void (simulated_agent::*action)(), std::size_t from = 0) {
-    boost::asio::post(all_.io, [this, action, from] {
-      const auto to = std::min(from + 100, agents_.size());
-      for (auto n = from; n < to; ++n)
-        (agents_[n].*action)();
-      if (to < agents_.size())
-        for_each_agent(action, to);
-    });
+  // The ModifyIndex of every host's serfHealth, in ascending order.
+  std::vector<std::uint64_t> health_indexes() const {
+    const auto checks =
+        kept_connection(cluster_.port(follower()))
+            .ask(
+                "GET /v1/health/state/any?stale&filter=CheckID==serfHealth+and+Node+matches+node "
+                "HTTP/1.1\r\nHost: 127.0.0.1\r\n\r\n");
+    constexpr std::string_view key = "\"ModifyIndex\":";
+    std::vector<std::uint64_t> found;
+    for (auto at = checks.find(key); at != std::string::npos; at = checks.find(key, at + 1))
+      found.push_back(std::strtoull(checks.c_str() + at + key.size(), nullptr, 10));
+    std::ranges::sort(found);
+    return found;
   }
 
   bool start_servers() {
@@ -224,29 +258,44 @@ class fleet_run {
     for (std::size_t n = 0; n < datacenter::servers; ++n) {
       auto& server = all_.servers.at(n);
       server.port = static_cast<std::uint16_t>(cluster_.rpc_port(n));
+      server.gossip_port = static_cast<std::uint16_t>(cluster_.gossip_port(n));
       if (!eventually([&] { return !(server.id = cluster_.self(n, "NodeID")).empty(); }))
         return false;
     }
     term_ = cluster_.term();
-    for (int n = 0; n < all_.size.agents; ++n)
-      agents_.emplace_back(all_, n);
+    hosts_ = options_.is_real ? make_real_hosts(all_, binary_, home_, settings_of("client", home_))
+                              : make_simulated_hosts(all_);
+    turnover_ = std::make_unique<turnover>(*hosts_, all_.size);
+    turnover_->use_dns(cluster_.dns_port(follower()));
     return true;
   }
 
   bool are_all_watching() const { return all_.unconfirmed_watches == 0; }
 
+  bool join_all() {
+    if (options_.is_real)
+      return true;
+    const auto before = measure();
+    hosts_->join_all();
+    const auto have_joined = [this] { return std::ssize(health_indexes()) == all_.size.agents; };
+    return report("join the pool", before, eventually(have_joined, 250ms));
+  }
+
   bool register_all() {
     const auto before = measure();
-    for_each_agent(&simulated_agent::sync);
-    return report("connect and register", before, eventually([this] {
-                    return all_.registered == all_.size.agents && are_all_watching();
-                  }));
+    hosts_->register_all();
+    const bool is_done = options_.is_real
+                             ? eventually([this] { return turnover_->wrong_in_dns() == 0; }, 250ms)
+                             : eventually([this] {
+                                 return all_.registered == all_.size.agents && are_all_watching();
+                               });
+    return report("connect and register", before, is_done);
   }
 
   bool watch_all() {
     report_servers("registered");
     const auto before = measure();
-    on_agents_thread([this] { std::ranges::for_each(agents_, &simulated_agent::watch_services); });
+    hosts_->watch_all();
     return report("start the watches", before, eventually([this] { return are_all_watching(); }));
   }
 
@@ -255,29 +304,35 @@ class fleet_run {
 
   void idle() {
     settle();
+    std::this_thread::sleep_for(quarter());  // the gossip of the joins ends
     const auto before = measure();
-    usleep(static_cast<unsigned>(std::max(1'000'000, 800 * all_.size.agents)));
+    std::this_thread::sleep_for(2 * quarter());
     report("idle", before);
   }
 
-  bool change() {
-    on_agents_thread([this] {
+  std::chrono::duration<double> quarter() const { return options_.seconds / 4 * 1s; }
+
+  // Of an instance of the service that all watch. It has no agent, which would undo the change.
+  bool write_change(std::size_t server) {
+    all_.run_and_wait([this] {
       all_.awaited_above = all_.seen_index;
       all_.arrivals.clear();
       all_.arrived = 0;
     });
-    is_failing_ = !is_failing_;
-    const auto leader = cluster_.leader();
-    const auto before = measure();
-    const bool is_done =
-        put(leader, "/v1/catalog/register",
-            std::string(R"({"Node": "node-0", "SkipNodeUpdate": true, "Check": {"Name": "http",
-              "CheckID": "service:s0-0", "ServiceID": "s0-0", "Status": ")") +
-                (is_failing_ ? "critical" : "passing") + "\"}}") &&
-        eventually([this] { return all_.arrived == all_.size.agents; });
-    if (!report("health change", before, is_done))
+    return put(
+        server, "/v1/catalog/register",
+        std::string(R"({"Node": "external", "Address": "127.0.0.1", "Service": {"Service": "s0"},
+                 "Check": {"Name": "http", "ServiceID": "s0", "Status": ")") +
+            (++changes_ % 2 == 0 ? "critical" : "passing") + "\"}}");
+  }
+
+  bool report_change(const char* step, const totals& before) {
+    const auto has_arrived = [this] {
+      return all_.arrived == all_.size.agents && are_all_watching();
+    };
+    if (!report(step, before, eventually(has_arrived)))
       return false;
-    on_agents_thread([&] {
+    all_.run_and_wait([&] {
       const auto& times = all_.arrivals;
       const auto after = [&](std::size_t n) { return 1e3 * seconds_between(before.at, times[n]); };
       std::printf("  reached %zu agents: p50 %.0f ms, p99 %.0f ms, last %.0f ms\n", times.size(),
@@ -285,6 +340,12 @@ class fleet_run {
     });
     settle();
     return true;
+  }
+
+  bool change() {
+    const auto leader = cluster_.leader();
+    const auto before = measure();
+    return write_change(leader) && report_change("health change", before);
   }
 
   bool kill_leader() {
@@ -313,43 +374,128 @@ class fleet_run {
 
   bool reconnect_all() {
     const auto before = measure();
-    on_agents_thread(
-        [this] { std::ranges::for_each(agents_, &simulated_agent::drop_connections); });
+    hosts_->drop_connections();
     const bool is_done = report("all reconnect and watch again", before,
                                 eventually([this] { return are_all_watching(); }));
     settle();
     return is_done;
   }
 
+  // A run fails if DNS is wrong about any host that has ever run.
+  bool report_turnover(const char* step, const std::function<bool()>& work) {
+    turnover_->use_dns(cluster_.dns_port(follower()));
+    const auto before = measure();
+    const bool is_done = report(step, before, work());
+    turnover_->print_times();
+    const int wrong = turnover_->wrong_in_dns();
+    std::printf("  DNS is wrong about %d hosts\n", wrong);
+    return is_done && wrong == 0;
+  }
+
+  bool churn() {
+    const auto count = std::lround(all_.size.agents * options_.churn / 100 * options_.seconds / 60);
+    return report_turnover("churn", [&] {
+      return turnover_->replace(std::max(2, static_cast<int>(count)), options_.seconds * 1s);
+    });
+  }
+
+  bool reboot_all() {
+    return options_.batch < 1 || report_turnover("rolling reboot", [this] {
+             return turnover_->reboot_all(static_cast<std::size_t>(options_.batch));
+           });
+  }
+
+  // Servers that start know no members, and must not take them for failed.
+  bool restart_servers() {
+    if (!eventually([this] { return are_all_watching(); }))
+      return false;
+    settle();
+    const auto health = health_indexes();
+    for (std::size_t n = 0; n < datacenter::servers; ++n)
+      cluster_.kill(n);
+    std::this_thread::sleep_for(quarter());
+    const auto before = measure();
+    for (std::size_t n = 0; n < datacenter::servers; ++n)
+      cluster_.start(n);
+    if (!write_change(0))
+      return false;
+    const auto written = seconds_between(before.at, steady_clock::now());
+    const bool is_done = report_change("all servers restarted, all watch again", before);
+    std::printf("  first write after %.2f s\n", written);
+    const auto recovered = measure();
+    std::this_thread::sleep_for(quarter());
+    report("after the restart", recovered);
+    const auto health_now = health_indexes();
+    std::printf("  the health of %td hosts changed, and %td were removed\n",
+                health_now.end() - std::ranges::upper_bound(health_now, health.back()),
+                std::ssize(health) - std::ssize(health_now));
+    return is_done && report_turnover("one more host is replaced",
+                                      [this] { return turnover_->replace(1, 0s); });
+  }
+
+  std::string binary_;
   fs::path home_;
+  fleet_options options_;
   datacenter cluster_;
   fleet all_;
-  std::deque<simulated_agent> agents_;
+  std::unique_ptr<hosts> hosts_;
+  std::unique_ptr<turnover> turnover_;
   std::thread thread_;
   std::uint64_t term_ = 0;
   std::size_t killed_ = 0;
-  bool is_failing_ = false;
+  int changes_ = 0;
 };
+
+constexpr const char* fleet_help =
+    "fleet [OPTIONS] AGENT [AGENTS [INSTANCES [WATCHES [POOL]]]]\n\n"
+    "Three servers with mTLS, encrypted gossip and ACLs, and AGENTS (10000) simulated client "
+    "agents.\n"
+    "Each registers INSTANCES (17) and watches WATCHES (3) services, one of which all watch.\n"
+    "Measures memory, a health change, a leader kill, a reconnect of all agents, churn, a rolling\n"
+    "reboot and a restart of all servers. POOL (AGENTS) is the pool size that sets their pings\n"
+    "and timeouts. Needs two file descriptors per agent. Exits with 1 if DNS is wrong about a\n"
+    "host, or a wait takes more than 300 s.\n\n"
+    "  --real       AGENTS (150) are processes of AGENT; no leader kill and no reconnect\n"
+    "  --seconds=S  of churn (120); idle for half as long, and the servers are down for a quarter\n"
+    "  --churn=P    percent of the hosts that are replaced each minute (1)\n"
+    "  --batch=N    hosts that reboot at a time (a tenth, at most 50); 0 skips the reboot";
+
+// Removes the options from `words`. What is left goes to check_arguments().
+fleet_options take_options(std::vector<char*>& words) {
+  fleet_options options{.size = {}, .batch = -1};
+  std::erase_if(words, [&](const char* word) {
+    const std::string_view text = word;
+    for (const auto& [name, value] : {std::pair{std::string_view("--seconds="), &options.seconds},
+                                      {"--churn=", &options.churn},
+                                      {"--batch=", &options.batch}}) {
+      if (text.starts_with(name) && is_number(word + name.size(), true)) {
+        *value = std::atof(word + name.size());
+        return true;
+      }
+    }
+    options.is_real = options.is_real || text == "--real";
+    return text == "--real";
+  });
+  check_arguments(words, "Pnnnn", fleet_help);
+  const auto argument = [&](std::size_t n, int otherwise) {
+    return words.size() > n ? static_cast<int>(std::clamp(std::atof(words[n]), 1.0, 60'000.0))
+                            : otherwise;
+  };
+  const int agents = std::max(2, argument(2, options.is_real ? 150 : 10'000));
+  options.size = {agents, argument(3, 17), argument(4, 3), argument(5, agents)};
+  if (options.batch < 0)
+    options.batch = std::clamp(agents / 10, 1, 50);
+  return options;
+}
 
 }  // namespace
 }  // namespace troupe::bench
 
 int main(int argc, char** argv) {
   using namespace troupe::bench;
-  check_arguments(
-      argc, argv, "Pnnnn",
-      "fleet AGENT [AGENTS [INSTANCES [WATCHES [POOL]]]]\n\n"
-      "Three servers with mTLS and ACLs, and AGENTS (10000) simulated client agents with their "
-      "own\n"
-      "connections. Each registers INSTANCES (17) and watches WATCHES (3) services, one of which\n"
-      "all watch. Measures memory, a health change, a leader kill and a reconnect of all agents.\n"
-      "POOL (AGENTS) is the pool size that sets their pings and timeouts.\n"
-      "Needs two file descriptors per agent. Exits with 1 if a step takes more than 300 s.");
-  const auto argument = [&](int n, int otherwise) {
-    return argc > n ? static_cast<int>(std::clamp(std::strtod(argv[n], nullptr), 1.0, 60'000.0))
-                    : otherwise;
-  };
-  const int agents = argument(2, 10'000);
+  std::vector<char*> words(argv, argv + argc);
+  const auto options = take_options(words);
+  const int agents = options.size.agents;
   rlimit files{};
   getrlimit(RLIMIT_NOFILE, &files);
   files.rlim_cur = files.rlim_max;
@@ -363,6 +509,6 @@ int main(int argc, char** argv) {
   const scratch_directory scratch;
   const auto home = std::filesystem::absolute(scratch.path());
   write_certificates(home);
-  fleet_run run(argv[1], home, {agents, argument(3, 17), argument(4, 3), argument(5, agents)});
+  fleet_run run(words[1], home, options);
   return run.run() ? 0 : 1;
 }

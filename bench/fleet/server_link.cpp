@@ -58,6 +58,13 @@ void server_link::drop() {
   carry_out();
 }
 
+void server_link::close() {
+  is_closed_ = true;
+  open_.clear();
+  fail_requests();
+  timer_.cancel();
+}
+
 // The wait at the gate is the simulator's, so it must not count against the dial's timeout.
 link::time_point server_link::now() const {
   return gated_since_.value_or(steady_clock::now()) - gated_for_;
@@ -174,7 +181,7 @@ void server_link::arm_timer() {
     return;
   timer_.expires_at(timer_due_);
   timer_.async_wait([this](const boost::system::error_code& cancelled) {
-    if (cancelled)
+    if (cancelled || is_closed_)
       return;
     core_.tick(now(), !open_.empty());
     carry_out();

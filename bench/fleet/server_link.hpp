@@ -38,6 +38,8 @@ class server_link {
   void request(const google::protobuf::Message& content, response_handler done);
   // Closes the connection as a network failure would.
   void drop();
+  // For good, and without calling the handlers of open requests.
+  void close();
 
  private:
   void dial();
@@ -60,6 +62,7 @@ class server_link {
   std::unique_ptr<actors::link::frame_channel> channel_;
   messages::LinkFrame unsent_;
   bool is_flush_due_ = false;
+  bool is_closed_ = false;
   std::map<std::uint64_t, response_handler> open_;  // by ticket
   std::uint64_t last_ticket_ = 0;
   std::uint64_t attempt_ = 0;

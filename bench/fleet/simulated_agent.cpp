@@ -1,7 +1,6 @@
 #include "bench/fleet/simulated_agent.hpp"
 
 #include <algorithm>
-#include <cstdio>
 #include <utility>
 
 #include <google/protobuf/io/coded_stream.h>
@@ -12,9 +11,12 @@
 #include "actors/runtime/checks_digest.hpp"
 #include "actors/runtime/hold_timeout.hpp"
 #include "actors/runtime/patience.hpp"
+#include "bench/fleet/mock_pool.hpp"
 #include "messages/acl/acl.pb.h"
+#include "messages/catalog/coordinate.pb.h"
 #include "messages/command.pb.h"
 #include "messages/limits.hpp"
+#include "messages/limits/coordinates.hpp"
 #include "messages/limits/registry.hpp"
 #include "messages/proposal.pb.h"
 
@@ -78,18 +80,16 @@ struct simulated_agent::forwarded {
 simulated_agent::simulated_agent(fleet& all, int number)
     : all_(all),
       number_(number),
-      node_("node-" + std::to_string(number)),
+      node_(identity_of_host(number).name),
       servers_(servers_of(all), nullptr, true, all.random()) {}
 
 m::RegisterRequest simulated_agent::own_node() const {
-  std::array<char, 40> id{};
-  std::snprintf(id.data(), id.size(), "00000000-0000-0000-0001-%012d", number_);
+  const auto host = identity_of_host(number_);
   m::RegisterRequest node;
   node.set_datacenter("dc1");
-  node.set_id(id.data());
-  node.set_node(node_);
-  node.set_address("127.1." + std::to_string(number_ / 250) + "." +
-                   std::to_string(number_ % 250 + 1));
+  node.set_id(host.id);
+  node.set_node(host.name);
+  node.set_address(host.address);
   return node;
 }
 
@@ -137,6 +137,8 @@ void simulated_agent::send(const std::shared_ptr<forwarded>& request) {
   request->context->set_to_leader(next.to_the_leader);
   link_to(next.id).request(*request->content,
                            [this, request, by = next.id](m::result<std::string> response) {
+                             if (is_stopped_)
+                               return;
                              if (response)
                                request->done(std::move(response));
                              else
@@ -171,7 +173,10 @@ void simulated_agent::on_refused(const std::shared_ptr<forwarded>& request, cons
 void simulated_agent::retry_after(std::chrono::nanoseconds pause, std::function<void()> work) {
   const auto drawn = pause + pause * static_cast<int>(all_.random() % 1000) / 1000;
   auto timer = std::make_shared<boost::asio::steady_timer>(all_.io, drawn);
-  timer->async_wait([timer, work = std::move(work)](const boost::system::error_code&) { work(); });
+  timer->async_wait([this, timer, work = std::move(work)](const boost::system::error_code&) {
+    if (!is_stopped_)
+      work();
+  });
 }
 
 void simulated_agent::drop_connections() {
@@ -179,6 +184,17 @@ void simulated_agent::drop_connections() {
     if (each)
       each->drop();
   }
+}
+
+void simulated_agent::stop() {
+  is_stopped_ = true;
+  for (auto& each : links_) {
+    if (each)
+      each->close();
+  }
+  for (auto& each : watches_)
+    set_confirmed(each, true);
+  watches_.clear();
 }
 
 // -- anti-entropy ------------------------------------------------------------------------
@@ -209,19 +225,25 @@ void simulated_agent::sync() {
   });
 }
 
+void simulated_agent::sync_and_watch() {
+  watches_after_sync_ = true;
+  sync();
+}
+
 void simulated_agent::register_instances() {
+  const auto node = own_node();
   auto proposal = as_agent<m::Propose>(all_.token);
   proposal.mutable_context()->set_token_only(true);
   for (int i = 0; i < all_.size.instances; ++i) {
     const auto instance = number_ * all_.size.instances + i;
     auto& request = *proposal.mutable_command()->mutable_registrations()->add_requests();
-    request = own_node();
+    request = node;
     request.set_skip_node_update(true);
     auto& service = *request.mutable_service();
-    service.set_service("s" + std::to_string(instance % all_.size.services()));
+    service.set_service(all_.size.service_of(instance));
     service.set_id(service.service() + "-" + std::to_string(instance));
     service.set_port(80);
-    service.add_tags("blue");
+    service.add_tags(i == 0 ? node_ : "blue");
     service.add_tags("v1");
     (*service.mutable_meta())["version"] = "1";
     service.mutable_weights()->set_passing(1);
@@ -258,6 +280,29 @@ void simulated_agent::on_synced() {
     add_watch(std::move(rights));
   }
   ++all_.registered;
+  if (watches_after_sync_)
+    watch_services();
+  schedule_coordinate();
+}
+
+// At coordinate_sender's interval.
+void simulated_agent::schedule_coordinate() {
+  const std::chrono::milliseconds by_rate(1000 * all_.size.pool /
+                                          m::limits::coordinate_sends_per_second);
+  const auto send_update = [this] {
+    schedule_coordinate();
+    const auto seconds = [this] { return static_cast<double>(all_.random() % 10'000) / 1e7; };
+    auto update = as_agent<m::UpdateCoordinate>(all_.token);
+    update.mutable_entry()->set_node(node_);
+    auto& coordinate = *update.mutable_entry()->mutable_coord();
+    for (int dimension = 0; dimension < 8; ++dimension)
+      coordinate.add_vec(seconds());
+    coordinate.set_error(0.2);
+    coordinate.set_height(seconds());
+    forward(std::move(update), [](const m::result<std::string>&) {});
+  };
+  retry_after(std::max<std::chrono::nanoseconds>(by_rate, m::limits::coordinate_send_interval_min),
+              send_update);
 }
 
 // -- blocking queries --------------------------------------------------------------------
@@ -268,8 +313,7 @@ void simulated_agent::watch_services() {
     query.mutable_context()->set_token(all_.token);
     query.mutable_context()->set_ticket(all_.random());
     query.mutable_context()->set_takes_encoded(true);
-    const auto drawn = all_.random() % static_cast<std::uint64_t>(all_.size.services());
-    query.mutable_selection()->set_service("s" + std::to_string(i == 0 ? 0 : drawn));
+    query.mutable_selection()->set_service(all_.service_to_watch(i));
     add_watch(std::move(query), i == 0);
   }
 }
@@ -314,13 +358,8 @@ void simulated_agent::on_watched(watch& which, const std::string& response, bool
   }
   if (const auto& list = meta.encoded(); !which.is_resumed && list.digest() != which.delta_base)
     which.delta_base = list.list_field() != 0 ? list.digest() : std::string();
-  if (is_popular) {
-    all_.seen_index = std::max(all_.seen_index, which.index);
-    if (all_.awaited_above && before <= *all_.awaited_above && which.index > *all_.awaited_above) {
-      all_.arrivals.push_back(steady_clock::now());
-      ++all_.arrived;
-    }
-  }
+  if (is_popular)
+    all_.on_popular_response(before, which.index);
   set_confirmed(which, true);
   // As anti_entropy_core slows a watch that keeps returning at once.
   const actors::anti_entropy_options brake;

@@ -1,60 +1,19 @@
-// What a client agent asks of its servers, without gossip, checks or an API. It chooses servers and
-// retries by the router's own next_server and retry_schedule. All agents run on one thread.
+// What a client agent asks of its servers, apart from gossip, checks and an API. It chooses servers
+// and retries by the router's own next_server and retry_schedule. All agents run on one thread.
 #pragma once
 
 #include <array>
 #include <chrono>
 #include <deque>
 #include <optional>
-#include <vector>
-
-#include <boost/asio/io_context.hpp>
 
 #include "actors/rpc/router/next_server.hpp"
 #include "actors/rpc/router/retry_schedule.hpp"
+#include "bench/fleet/fleet.hpp"
 #include "bench/fleet/server_link.hpp"
 #include "messages/catalog/catalog.pb.h"
 
 namespace troupe::bench {
-
-struct fleet_size {
-  int agents = 0;
-  int instances = 0;  // of each agent
-  int watches = 0;    // of services, by each agent
-  int pool = 0;       // the gossip members that each agent counts
-
-  // About 50 instances each.
-  int services() const { return agents * instances / 50 + 1; }
-};
-
-// What all agents share.
-struct fleet {
-  struct server {
-    std::string id;
-    std::uint16_t port = 0;
-    link_counts counts;
-  };
-
-  boost::asio::io_context io{1};
-  // NOLINTNEXTLINE(bugprone-random-generator-seed): runs are to be comparable
-  actors::link::prng random{1};
-  fleet_size size;
-  std::string token;
-  actors::net::stream_maker tls;
-  std::array<server, 3> servers;
-
-  std::atomic<int> registered{0};
-  std::atomic<int> unconfirmed_watches{0};  // without a response since their start or last failure
-  std::atomic<int> shed{0};
-  std::atomic<int> failed{0};  // requests that an agent's router would have given up
-  std::string last_failure;
-
-  // Of the service that all watch: the highest index that was seen, and when each agent passed it.
-  std::uint64_t seen_index = 0;
-  std::optional<std::uint64_t> awaited_above;
-  std::vector<std::chrono::steady_clock::time_point> arrivals;
-  std::atomic<int> arrived{0};
-};
 
 class simulated_agent {
  public:
@@ -63,7 +22,10 @@ class simulated_agent {
   // Reads its rows, registers what is missing, and then watches its checks.
   void sync();
   void watch_services();
+  void sync_and_watch();
   void drop_connections();
+  // For good.
+  void stop();
 
  private:
   struct forwarded;
@@ -92,6 +54,7 @@ class simulated_agent {
   void sync_step(Request request, success_handler then);
   void register_instances();
   void on_synced();
+  void schedule_coordinate();
   template <class Request>
   void add_watch(Request request, bool is_popular = false);
   void on_watched(watch& which, const std::string& response, bool is_popular);
@@ -107,6 +70,8 @@ class simulated_agent {
   std::array<std::optional<server_link>, 3> links_;
   std::deque<watch> watches_;
   int sync_failures_ = 0;
+  bool watches_after_sync_ = false;
+  bool is_stopped_ = false;
 };
 
 }  // namespace troupe::bench

@@ -96,6 +96,17 @@ void child::pause() const {
   kill(process_, SIGSTOP);
 }
 
+void child::terminate() const {
+  kill(process_, SIGTERM);
+}
+
+// The destructor collects its status.
+bool child::has_exited() const {
+  siginfo_t state{};
+  waitid(P_PID, static_cast<id_t>(process_), &state, WEXITED | WNOHANG | WNOWAIT);
+  return state.si_pid != 0;
+}
+
 double child::allocated_megabytes() const {
   std::ifstream file("/proc/" + std::to_string(process_) + "/statm");
   double resident = 0;

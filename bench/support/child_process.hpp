@@ -27,6 +27,8 @@ class child {
   double allocated_megabytes() const;  // of these: what is no page of a file
   // As a line that is cut does to whoever is behind it: it is there, and says nothing.
   void pause() const;
+  void terminate() const;  // SIGTERM
+  bool has_exited() const;
 
  private:
   explicit child(pid_t process) : process_(process) {}

@@ -81,7 +81,8 @@ datacenter::datacenter(std::string binary, std::filesystem::path home, std::stri
 
 void datacenter::start(std::size_t agent) {
   const auto name = "agent-" + std::to_string(agent);
-  std::vector<std::string> flags{"-node=" + name, "-retry-interval=1s"};
+  std::vector<std::string> flags{"-node=" + name, "-retry-interval=1s",
+                                 "-dns-port=" + std::to_string(dns_port(agent))};
   for (std::size_t n = 0; n < servers; ++n)
     flags.push_back(joining(ports_[n]));
   if (agent < servers) {

@@ -18,6 +18,7 @@ struct agent_ports {
   int server = free_port();
   int lan = free_port();
   int wan = free_port();
+  int dns = free_port();  // only the agents of a datacenter listen on it
 };
 
 // `more`: other flags of the agent.
@@ -41,6 +42,8 @@ class datacenter {
 
   int port(std::size_t agent) const { return ports_[agent].http; }
   int rpc_port(std::size_t agent) const { return ports_[agent].server; }
+  int gossip_port(std::size_t agent) const { return ports_[agent].lan; }
+  int dns_port(std::size_t agent) const { return ports_[agent].dns; }
   std::vector<const child*> processes() const;
   const child* process(std::size_t agent) const;  // null: it is not running
   // A text field of its /v1/agent/self; empty if it does not respond.

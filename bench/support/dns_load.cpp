@@ -16,6 +16,9 @@ namespace troupe::bench {
 
 namespace {
 
+constexpr int header_bytes = 12;
+constexpr int no_such_name = 3;
+
 // RFC 1035 section 4.1, RFC 6891 section 6.1.
 std::string packet_of(const dns_question& question) {
   constexpr int opt = 41;
@@ -51,8 +54,6 @@ int udp_socket_to(int port) {
 
 load_report run_dns_load(int port, const dns_question& question, double seconds) {
   using clock = std::chrono::steady_clock;
-  constexpr int header_bytes = 12;
-  constexpr int no_such_name = 3;
   const auto packet = packet_of(question);
   const int descriptor = udp_socket_to(port);
   std::array<unsigned char, 4096> answer{};
@@ -71,6 +72,19 @@ load_report run_dns_load(int port, const dns_question& question, double seconds)
   close(descriptor);
   std::sort(report.latencies_us.begin(), report.latencies_us.end());
   return report;
+}
+
+std::optional<bool> has_dns_records(int port, const std::string& name) {
+  const auto packet = packet_of({.name = name});
+  const int descriptor = udp_socket_to(port);
+  std::array<unsigned char, 512> answer{};
+  const bool has_response = send(descriptor, packet.data(), packet.size(), 0) > 0 &&
+                            recv(descriptor, answer.data(), answer.size(), 0) >= header_bytes;
+  close(descriptor);
+  const int code = answer[3] & 0x0f;
+  if (!has_response || (code != 0 && code != no_such_name))
+    return std::nullopt;
+  return answer[6] != 0 || answer[7] != 0;
 }
 
 }  // namespace troupe::bench

@@ -2,6 +2,7 @@
 #pragma once
 
 #include <cstdint>
+#include <optional>
 #include <string>
 
 #include "bench/support/load_client.hpp"
@@ -18,5 +19,8 @@ struct dns_question {
 };
 
 load_report run_dns_load(int port, const dns_question& question, double seconds);
+
+// One lookup of A records. Nothing if it fails or times out.
+std::optional<bool> has_dns_records(int port, const std::string& name);
 
 }  // namespace troupe::bench
