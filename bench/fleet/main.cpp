@@ -10,7 +10,6 @@
 #include <boost/asio/executor_work_guard.hpp>
 #include <sys/resource.h>
 #include <sys/stat.h>
-#include <unistd.h>
 
 #include "actors/gossip_member/wire/keyring.hpp"
 #include "actors/net/tls_stream.hpp"
@@ -214,7 +213,7 @@ class fleet_run {
     while (!condition()) {
       if (steady_clock::now() > deadline)
         return false;
-      std::this_thread::sleep_for(pause);
+      let_pass(pause);
     }
     return true;
   }
@@ -300,13 +299,13 @@ class fleet_run {
   }
 
   // The queries that agents send after a response are no part of the next step.
-  void settle() const { usleep(300 * static_cast<unsigned>(all_.size.agents)); }
+  void settle() const { let_pass(300us * all_.size.agents); }
 
   void idle() {
     settle();
-    std::this_thread::sleep_for(quarter());  // the gossip of the joins ends
+    let_pass(quarter());  // the gossip of the joins ends
     const auto before = measure();
-    std::this_thread::sleep_for(2 * quarter());
+    let_pass(2 * quarter());
     report("idle", before);
   }
 
@@ -413,7 +412,7 @@ class fleet_run {
     const auto health = health_indexes();
     for (std::size_t n = 0; n < datacenter::servers; ++n)
       cluster_.kill(n);
-    std::this_thread::sleep_for(quarter());
+    let_pass(quarter());
     const auto before = measure();
     for (std::size_t n = 0; n < datacenter::servers; ++n)
       cluster_.start(n);
@@ -423,7 +422,7 @@ class fleet_run {
     const bool is_done = report_change("all servers restarted, all watch again", before);
     std::printf("  first write after %.2f s\n", written);
     const auto recovered = measure();
-    std::this_thread::sleep_for(quarter());
+    let_pass(quarter());
     report("after the restart", recovered);
     const auto health_now = health_indexes();
     std::printf("  the health of %td hosts changed, and %td were removed\n",
@@ -456,7 +455,7 @@ constexpr const char* fleet_help =
     "and timeouts. Needs two file descriptors per agent. Exits with 1 if DNS is wrong about a\n"
     "host, or a wait takes more than 300 s.\n\n"
     "  --real       AGENTS (150) are processes of AGENT; no leader kill and no reconnect\n"
-    "  --seconds=S  of churn (120); idle for half as long, and the servers are down for a quarter\n"
+    "  --seconds=S  of churn (120, at most 3600); idle lasts half, the servers' outage a quarter\n"
     "  --churn=P    percent of the hosts that are replaced each minute (1)\n"
     "  --batch=N    hosts that reboot at a time (a tenth, at most 50); 0 skips the reboot";
 
@@ -483,6 +482,7 @@ fleet_options take_options(std::vector<char*>& words) {
   };
   const int agents = std::max(2, argument(2, options.is_real ? 150 : 10'000));
   options.size = {agents, argument(3, 17), argument(4, 3), argument(5, agents)};
+  options.seconds = std::min(options.seconds, 3600.0);
   if (options.batch < 0)
     options.batch = std::clamp(agents / 10, 1, 50);
   return options;

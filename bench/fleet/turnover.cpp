@@ -2,7 +2,6 @@
 
 #include <algorithm>
 #include <cstdio>
-#include <thread>
 #include <utility>
 
 #include "bench/fleet/mock_pool.hpp"
@@ -81,8 +80,7 @@ bool turnover::is_right_in_dns(int number) const {
 
 // The pause keeps the lookups below 500 a second.
 bool turnover::poll() {
-  std::this_thread::sleep_for(std::chrono::milliseconds(2) *
-                              std::max<std::size_t>(10, waits_.size()));
+  let_pass(std::chrono::milliseconds(2) * std::max<std::size_t>(10, waits_.size()));
   for (auto each = waits_.begin(); each != waits_.end();) {
     if (each->is_over()) {
       each->then();

@@ -9,11 +9,18 @@
 #include <string>
 #include <vector>
 
+#include <unistd.h>
+
 #include "bench/fleet/hosts.hpp"
 
 namespace troupe::bench {
 
 inline constexpr auto step_timeout = std::chrono::seconds(300);
+
+// For the periods that are measured, and between polls.
+inline void let_pass(std::chrono::duration<double, std::micro> time) {
+  usleep(static_cast<unsigned>(time.count()));
+}
 
 // The functions that return a bool fail if DNS does not show a change within step_timeout.
 class turnover {
