@@ -1,15 +1,20 @@
 #include "deploy/agent/enrollment/enrolled_start.hpp"
 
+#include <algorithm>
 #include <filesystem>
 #include <string>
 #include <system_error>
 #include <utility>
 
+#include "actors/runtime/target_url.hpp"
 #include "actors/telemetry/log.hpp"
+#include "deploy/agent/cloud_join/cloud_entry.hpp"
+#include "deploy/agent/config/agent_addresses.hpp"
 #include "deploy/agent/enrollment/bootstrap_marker.hpp"
 #include "deploy/agent/enrollment/credential_files.hpp"
 #include "deploy/agent/enrollment/local_ca.hpp"
 #include "deploy/agent/enrollment/server_addresses.hpp"
+#include "deploy/agent/enrollment/server_search.hpp"
 #include "messages/network/host_port.hpp"
 #include "storage/data_dir/data_directory.hpp"
 
@@ -98,11 +103,30 @@ result<bool> enroll_if_needed(const agent_config& config, const storage::data_di
   return enrolled.has_value();
 }
 
+// Rebuilt servers are found where the agent would enroll. Those entries name the RPC port.
+void add_enrollment_servers(agent_config& config) {
+  auto& lan = config.retry_join;
+  auto port = std::to_string(config.ports.serf_lan);
+  const auto joined = lan.empty() ? std::string() : lan.front();
+  if (const auto known = actors::split_host_port(joined); known && is_ip_endpoint(joined))
+    port = known->port;
+  for (const auto& each : config.enrollment.servers) {
+    const bool is_discovery = cloud_join::is_cloud_entry(each) || each.starts_with(asks_program);
+    if (!is_discovery && each.find('=') != std::string::npos)
+      continue;  // misspelt, and may hold credentials that a failed join would log
+    auto entry = is_discovery ? each : messages::host_port(host_of_address(each), port);
+    if (std::ranges::find(lan, entry) == lan.end())
+      lan.push_back(std::move(entry));
+  }
+}
+
 void add_remembered_servers(agent_config& config) {
   const credential_files files(config.data_dir);
   auto& lan = config.retry_join;
   const bool joins_nobody = lan.empty();
   lan = with_remembered_servers(std::move(lan), files.servers);
+  if (!config.server)
+    add_enrollment_servers(config);
   // Joining itself succeeds, so the first server is ready without the others, as it was before
   // they came.
   if (joins_nobody && config.server && !lan.empty())

@@ -1,7 +1,6 @@
 #include "deploy/agent/enrollment/enrollment.hpp"
 
 #include <algorithm>
-#include <array>
 #include <cctype>
 #include <cstdio>
 #include <cstdlib>
@@ -10,28 +9,24 @@
 #include <utility>
 
 #include <fcntl.h>
-#include <netdb.h>
 
 #include "actors/ca/node_csr.hpp"
 #include "actors/gossip_member/serf/key_operations.hpp"
 #include "actors/gossip_member/wire/keyring.hpp"
 #include "actors/net/tls_stream.hpp"
-#include "actors/rpc/consul/transfers.hpp"
-#include "actors/rpc/transport/enrolling.hpp"
 #include "actors/runtime/backoff.hpp"
 #include "actors/runtime/failed_sync.hpp"
 #include "actors/runtime/node_certificate.hpp"
 #include "actors/runtime/outside.hpp"
 #include "actors/runtime/own_request.hpp"
-#include "actors/runtime/target_url.hpp"
 #include "actors/runtime/text_file.hpp"
 #include "actors/telemetry/log.hpp"
-#include "deploy/agent/cloud_join/cloud_entry.hpp"
-#include "deploy/agent/cloud_join/discovery.hpp"
 #include "deploy/agent/config/agent_addresses.hpp"
 #include "deploy/agent/config/setting_loader.hpp"
 #include "deploy/agent/enrollment/credential_files.hpp"
 #include "deploy/agent/enrollment/local_ca.hpp"
+#include "deploy/agent/enrollment/server_addresses.hpp"
+#include "deploy/agent/enrollment/server_search.hpp"
 #include "deploy/agent/node/configured_tokens.hpp"
 #include "deploy/agent/node/node_identity.hpp"
 #include "messages/ca/intermediate.hpp"
@@ -39,9 +34,7 @@
 #include "messages/ca/leaf.hpp"
 #include "messages/ca/parts.hpp"
 #include "messages/error_reason.hpp"
-#include "messages/failure_text.hpp"
 #include "messages/hcl/config_text.hpp"
-#include "messages/network/host_port.hpp"
 #include "messages/text/ascii.hpp"
 #include "storage/data_dir/data_directory.hpp"
 
@@ -109,18 +102,27 @@ result<certificates::leaf_request> request_with_kept_key(const agent_config& con
   return made;
 }
 
-std::string host_of(const std::string& place) {
-  const auto split = actors::split_host_port(place);
-  return split ? split->host : std::string(messages::without_brackets(place));
-}
-
 // What it asks with, and whom it believes.
 struct introduction {
   std::string token;
   std::optional<certificates::join_token> said;  // of the datacenter's own authority
-  std::vector<std::string> servers;              // also cloud auto-join entries
-  bool is_from_retry_join = false;               // then discovered ports are those of gossip
+  server_sources servers;
 };
+
+// Those of a token are the servers of its day, which may all have been replaced.
+server_sources sources_of(const agent_config& config,
+                          const std::optional<certificates::join_token>& token) {
+  server_sources sources{.rpc = config.enrollment.servers, .default_port = config.ports.server};
+  if (!sources.rpc.empty())
+    return sources;
+  if (token)
+    sources.rpc = token->servers;
+  const credential_files files(config.data_dir);
+  sources.gossip = token && token->federation
+                       ? with_remembered_servers(config.retry_join_wan, files.primary_servers)
+                       : with_remembered_servers(config.retry_join, files.servers);
+  return sources;
+}
 
 result<introduction> introduction_of(const agent_config& config) {
   const auto& given = config.enrollment;
@@ -136,44 +138,12 @@ result<introduction> introduction_of(const agent_config& config) {
   }
   if (auto said = certificates::read_join_token(made.token))
     made.said = *std::move(said);
-  made.servers = given.servers;
-  if (made.servers.empty() && made.said)
-    made.servers = made.said->servers;
-  // Where it would join, on the port that servers have here.
-  made.is_from_retry_join = made.servers.empty();
-  for (const auto& each :
-       made.is_from_retry_join ? config.retry_join : std::vector<std::string>()) {
-    if (!each.starts_with(asks_program))
-      made.servers.push_back(cloud_join::is_cloud_entry(each) ? each : host_of(each));
-  }
-  if (made.servers.empty())
+  made.servers = sources_of(config, made.said);
+  if (made.servers.rpc.empty() && made.servers.gossip.empty())
     return failure{errc::bad_request,
                    "this agent has no certificate and no server address to request one from: set "
                    "auto_config.server_addresses or retry_join"};
   return made;
-}
-
-result<std::vector<actors::link::socket_address>> lookup(const std::string& server, int port) {
-  // A misspelt cloud auto-join entry, which may hold credentials.
-  if (server.find('=') != std::string::npos)
-    return failure{errc::bad_request, "a server address contains '=', but no provider="};
-  const auto split = actors::split_host_port(server);
-  const auto host = split ? split->host : server;
-  const auto given = split ? actors::port_number(split->port) : static_cast<std::uint16_t>(port);
-  addrinfo hints{};
-  hints.ai_socktype = SOCK_STREAM;
-  addrinfo* found = nullptr;
-  if (const int why = getaddrinfo(host.c_str(), nullptr, &hints, &found); why != 0)
-    return failure{errc::io, "lookup " + host + ": " + gai_strerror(why)};
-  std::vector<actors::link::socket_address> all;
-  for (const auto* each = found; each != nullptr; each = each->ai_next) {
-    std::array<char, NI_MAXHOST> text{};
-    if (getnameinfo(each->ai_addr, each->ai_addrlen, text.data(), text.size(), nullptr, 0,
-                    NI_NUMERICHOST) == 0)
-      all.push_back({text.data(), given});
-  }
-  freeaddrinfo(found);
-  return all;
 }
 
 bool has_ca_files(const agent_config& config) {
@@ -208,60 +178,12 @@ result<net::stream_maker> stream_of(const agent_config& config, const introducti
                        checks_name ? server_name_of(datacenter, domain) : std::string());
 }
 
-// The first that answers.
-result<messages::Enrolled> ask_each(const agent_config& config,
-                                    const std::vector<std::string>& servers,
-                                    actors::link::dial_plan plan,
-                                    const messages::EnrollRequest& request,
-                                    const cancel_check& is_canceled) {
-  failure last{errc::io, "no server addresses"};
-  for (const auto& server : servers) {
-    if (is_canceled())
-      break;
-    const auto places = lookup(server, config.ports.server);
-    if (!places) {
-      last = places.error();
-      continue;
-    }
-    for (const auto& place : *places) {
-      plan.to = place;
-      auto enrolled = actors::link::enroll_at(plan, request);
-      // Without gossip, the server's program is unknown. Consul ends a handshake like this.
-      if (!enrolled && enrolled.error().reason == messages::error_reason::handshake_rejected)
-        enrolled = actors::consul::enroll_at(plan, request, enrolled.error());
-      if (enrolled)
-        return enrolled;
-      last = with_detail(enrolled.error(),
-                         to_text(place) + ": " + messages::text_of(enrolled.error()));
-    }
-  }
-  return last;
-}
-
 struct enrollment_attempt {
   introduction by;
   actors::link::dial_plan plan;
   messages::EnrollRequest request;
   std::string key;  // PEM
 };
-
-// Literal addresses come first, so that they do not wait for a cloud API.
-result<messages::Enrolled> ask_all(const agent_config& config, const enrollment_attempt& attempt,
-                                   const cancel_check& is_canceled) {
-  auto servers = attempt.by.servers;
-  std::erase_if(servers, cloud_join::is_cloud_entry);
-  auto enrolled = ask_each(config, servers, attempt.plan, attempt.request, is_canceled);
-  for (const auto& entry : attempt.by.servers) {
-    if (enrolled || !cloud_join::is_cloud_entry(entry) || is_canceled())
-      continue;
-    servers = cloud_join::discover(entry, "enrollment", is_canceled);
-    if (attempt.by.is_from_retry_join)
-      std::ranges::transform(servers, servers.begin(), host_of);
-    if (!servers.empty())
-      enrolled = ask_each(config, servers, attempt.plan, attempt.request, is_canceled);
-  }
-  return enrolled;
-}
 
 // `wait` reports a signal only once.
 cancel_check stop_request_of(const enrollment_pause& wait) {
@@ -369,10 +291,10 @@ result<void> keep_enrollment(const agent_config& config, const enrollment_attemp
     kept = actors::persist_file(files.secondary, enrolled.secondary().SerializeAsString());
   if (kept && config.enrollment.by_token)
     kept = actors::persist_file(files.configuration, configuration_in(enrolled));
-  if (kept && attempt.by.said) {
+  if (kept)
     discard_stale_keyrings(config.data_dir, enrolled.configuration());
+  if (kept && attempt.by.said)
     kept = actors::persist_file(files.token_id, attempt.by.said->id);
-  }
   if (!kept)
     return kept;
   std::error_code ignored;
@@ -443,7 +365,7 @@ result<void> check_join_token(const std::string& token, const certificates::join
   agent_config defaults;
   if (auto loaded = load_settings({}, false, defaults, defaults.warnings); !loaded)
     return loaded;
-  const auto stream = stream_of(defaults, {token, claims, claims.servers});
+  const auto stream = stream_of(defaults, {token, claims, {}});
   if (!stream)
     return stream.error();
   actors::link::dial_plan plan;
@@ -460,16 +382,10 @@ result<void> check_join_token(const std::string& token, const certificates::join
   request.set_server(as_server);
   request.set_intro_token(token);
   request.set_federates(claims.federation.has_value());
-  failure last{errc::io, "no server addresses"};
-  for (const auto& server : claims.servers) {
-    const auto response = ask_each(defaults, {server}, plan, request, [] { return false; });
-    if (response)
-      return {};
-    last = response.error();
-    if (last.code == errc::forbidden)
-      break;
-  }
-  return last;
+  const auto response =
+      request_enrollment({.rpc = claims.servers, .default_port = defaults.ports.server}, plan,
+                         request, [] { return false; });
+  return response ? result<void>() : response.error();
 }
 
 messages::EnrollRequest enrollment_request(const agent_config& config) {
@@ -511,7 +427,8 @@ result<void> enroll(const agent_config& config, const enrollment_pause& wait) {
     const auto attempt = prepare_attempt(current);
     if (!attempt)
       return attempt.error();
-    const auto enrolled = ask_all(current, *attempt, is_stopped);
+    const auto enrolled =
+        request_enrollment(attempt->by.servers, attempt->plan, attempt->request, is_stopped);
     if (enrolled)
       return keep_enrollment(current, *attempt, *enrolled);
     if (is_stopped())
@@ -528,7 +445,8 @@ result<void> enroll_once(const agent_config& config, const enrollment_pause& wai
   const auto attempt = prepare_attempt(config);
   if (!attempt)
     return attempt.error();
-  const auto enrolled = ask_all(config, *attempt, stop_request_of(wait));
+  const auto enrolled = request_enrollment(attempt->by.servers, attempt->plan, attempt->request,
+                                           stop_request_of(wait));
   if (!enrolled)
     return with_detail(enrolled.error(), with_remedy(enrolled.error(), *attempt));
   return keep_enrollment(config, *attempt, *enrolled);

@@ -1,9 +1,11 @@
 // A node's own certificate while it runs, and what a server tells those who come for one.
 #include <algorithm>
+#include <chrono>
 
 #include "actors/runtime/outside.hpp"
 #include "actors/telemetry/log.hpp"
 #include "deploy/agent/cloud_join/cloud_entry.hpp"
+#include "deploy/agent/config/address_program.hpp"
 #include "deploy/agent/enrollment/bootstrap_marker.hpp"
 #include "deploy/agent/enrollment/credential_files.hpp"
 #include "deploy/agent/enrollment/enrollment.hpp"
@@ -11,6 +13,7 @@
 #include "deploy/agent/enrollment/server_addresses.hpp"
 #include "deploy/agent/enrollment/server_recorder_actor.hpp"
 #include "deploy/agent/node/node_parts.hpp"
+#include "deploy/agent/node/restart.hpp"
 #include "messages/ca/lifecycle.hpp"
 #include "messages/ca/parts.hpp"
 #include "messages/json/json_writer.hpp"
@@ -70,7 +73,15 @@ std::string shared_configuration(const agent_config& config, const std::string& 
 std::vector<std::string> shared_addresses(std::vector<std::string> configured,
                                           const std::filesystem::path& remembered) {
   std::erase_if(configured, cloud_join::is_cloud_entry);
-  return with_remembered_servers(std::move(configured), remembered);
+  auto all = with_remembered_servers({}, remembered);
+  // Each server inherits its predecessor's list, so the dead addresses at its end are cut off.
+  constexpr std::size_t ip_addresses_max = 16;
+  for (auto& each : configured) {
+    if (std::ranges::find(all, each) == all.end() &&
+        (all.size() < ip_addresses_max || !is_ip_endpoint(each)))
+      all.push_back(std::move(each));
+  }
+  return all;
 }
 
 // This server first.
@@ -125,15 +136,38 @@ bool renew_without_leader(const agent_config& config, const storage::state_machi
   return renewed && *renewed;
 }
 
+// An expired certificate cannot be renewed, but the configured token may still be valid.
+bool needs_token_again(const agent_config& config) {
+  const auto now_s = actors::unix_now_ns() / m::certificates::ns_a_second;
+  const auto token = configured_join_token(config);
+  return certificate_end_unix_s(credential_files(config.data_dir).certificate) <= now_s &&
+         (!token || now_s < token->ends_unix_s);
+}
+
 // Consul's agent requests a certificate at each start. This one keeps it, to start during an
 // outage, so it may have one of a CA that the servers no longer trust. Returns whether there is a
 // new one.
 bool enroll_again(const agent_config& config, std::atomic<bool>& is_rejected) {
-  if (config.enrollment.by_token || !is_rejected.exchange(false))
+  // Reloads and a leave wait for this thread, so attempts are short, with pauses between them.
+  constexpr std::chrono::seconds attempt_time{20};
+  static std::chrono::steady_clock::time_point next_attempt;
+  const auto began = actors::steady_now();
+  if (config.enrollment.by_token ? began < next_attempt || !needs_token_again(config)
+                                 : !is_rejected.exchange(false))
     return false;
-  const auto enrolled = enroll_once(config, [](std::chrono::milliseconds) { return true; });
-  if (!enrolled)
+  const auto keyring = std::filesystem::path(config.data_dir) / "serf" / "local.keyring";
+  std::error_code ignored;
+  const bool had_keyring = std::filesystem::exists(keyring, ignored);
+  const auto enrolled = enroll_once(config, [&](std::chrono::milliseconds) {
+    return actors::steady_now() < began + attempt_time;
+  });
+  next_attempt = actors::steady_now() + (actors::steady_now() - began);
+  if (!enrolled) {
     actors::log::error("agent: failed to replace the TLS certificate: {}", enrolled.error().detail);
+  } else if (had_keyring && !std::filesystem::exists(keyring, ignored)) {
+    actors::log::warn("agent: restarting to use the current gossip key");
+    restart_process();
+  }
   return enrolled.has_value();
 }
 
