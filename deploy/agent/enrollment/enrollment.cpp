@@ -246,8 +246,19 @@ std::string with_remedy(const failure& why, const enrollment_attempt& attempt) {
   return why.detail;
 }
 
+// The node missed the end of a rotation, so the others may have removed its primary key.
+void make_primary_key(const fs::path& file, std::vector<std::string> keys, const std::string& key) {
+  std::erase(keys, key);
+  keys.insert(keys.begin(), key);
+  const auto ring = actors::gossip::keyring::make(keys);
+  const auto written =
+      ring ? actors::persist_file(file, actors::gossip::serf::print_key_file(*ring)) : ring.error();
+  if (!written)
+    actors::log::warn("agent: failed to update {}: {}", file.string(), written.error().detail);
+}
+
 // A keyring on disk wins over the configuration, and is useless after a missed key rotation.
-void discard_stale_keyrings(const fs::path& data_dir, const std::string& shared_configuration) {
+void repair_stale_keyrings(const fs::path& data_dir, const std::string& shared_configuration) {
   const auto shared = messages::hcl::parse_config_text("shared.json", shared_configuration, true);
   if (!shared || shared->encrypt().empty())
     return;
@@ -258,8 +269,13 @@ void discard_stale_keyrings(const fs::path& data_dir, const std::string& shared_
     if (!key || !text)
       continue;
     const auto keys = actors::gossip::serf::parse_key_file(*text);
-    if (!keys || std::find(keys->begin(), keys->end(), *key) != keys->end())
+    if (!keys)
       continue;
+    if (std::ranges::find(*keys, *key) != keys->end()) {
+      if (keys->front() != *key)
+        make_primary_key(file, *keys, *key);
+      continue;
+    }
     std::error_code ignored;
     if (fs::remove(file, ignored))
       actors::log::info("agent: replaced {}, which lacked the current gossip key", file.string());
@@ -292,7 +308,7 @@ result<void> keep_enrollment(const agent_config& config, const enrollment_attemp
   if (kept && config.enrollment.by_token)
     kept = actors::persist_file(files.configuration, configuration_in(enrolled));
   if (kept)
-    discard_stale_keyrings(config.data_dir, enrolled.configuration());
+    repair_stale_keyrings(config.data_dir, enrolled.configuration());
   if (kept && attempt.by.said)
     kept = actors::persist_file(files.token_id, attempt.by.said->id);
   if (!kept)

@@ -155,20 +155,23 @@ bool enroll_again(const agent_config& config, std::atomic<bool>& is_rejected) {
   if (config.enrollment.by_token ? began < next_attempt || !needs_token_again(config)
                                  : !is_rejected.exchange(false))
     return false;
-  const auto keyring = std::filesystem::path(config.data_dir) / "serf" / "local.keyring";
-  std::error_code ignored;
-  const bool had_keyring = std::filesystem::exists(keyring, ignored);
+  const auto gossip_key = gossip_pools::present_key(config, config.data_dir);
   const auto enrolled = enroll_once(config, [&](std::chrono::milliseconds) {
     return actors::steady_now() < began + attempt_time;
   });
   next_attempt = actors::steady_now() + (actors::steady_now() - began);
   if (!enrolled) {
     actors::log::error("agent: failed to replace the TLS certificate: {}", enrolled.error().detail);
-  } else if (had_keyring && !std::filesystem::exists(keyring, ignored)) {
+    return false;
+  }
+  if (!config.enrollment.by_token)
+    return true;
+  if (const auto received = parse_agent_command_line(config.arguments);
+      received && gossip_pools::present_key(*received, config.data_dir) != gossip_key) {
     actors::log::warn("agent: restarting to use the current gossip key");
     restart_process();
   }
-  return enrolled.has_value();
+  return true;
 }
 
 }  // namespace

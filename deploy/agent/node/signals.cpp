@@ -110,6 +110,8 @@ void signals::ask(request_to_agent what) {
 
 request_to_agent signals::next() {
   for (;;) {
+    // Not in next_within(): enrollment polls it while this thread waits for a child of its own.
+    reap_orphans();
     if (const auto asked = take(-1))
       return *asked;
   }
@@ -127,7 +129,6 @@ std::optional<request_to_agent> signals::next_within(std::chrono::milliseconds t
 
 // Nothing: what came asks nothing, or nothing came.
 std::optional<request_to_agent> signals::take(int timeout_ms) {
-  reap_orphans();
   std::array<pollfd, 2> either{{{asked_[0], POLLIN, 0}, {caught_, POLLIN, 0}}};
   if (::poll(either.data(), either.size(), timeout_ms) <= 0)
     return std::nullopt;
