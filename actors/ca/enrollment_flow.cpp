@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "actors/ca/enrollment.hpp"
+#include "actors/ca/enrollment_problems.hpp"
 #include "actors/rpc/router/router_actor.hpp"
 #include "actors/rpc/writes.hpp"
 #include "actors/runtime/errors.hpp"
@@ -34,7 +35,7 @@ void enrollment::look() {
 
 void enrollment::on_found(m::Enrolled& found) {
   if (found.refused_with() != 0)
-    return refuse(to_caf({static_cast<errc>(found.refused_with()), found.why()}));
+    return deny({static_cast<errc>(found.refused_with()), found.why()});
   if (found.has_use())
     return write_use(std::move(found));
   if (!found.has_to_ask()) {
@@ -52,6 +53,13 @@ void enrollment::on_found(m::Enrolled& found) {
                });
 }
 
+// Other codes mean that the servers are not ready, which has problems of its own.
+void enrollment::deny(const m::failure& why) {
+  if (why.code == errc::forbidden || why.code == errc::bad_request)
+    raise_condition(refused_enrollment(request_, why.detail), refused_enrollment_lifetime);
+  refuse(to_caf(why));
+}
+
 void enrollment::write_use(m::Enrolled made) {
   auto proposal = as_this_node<m::Propose>();
   proposal.mutable_command()->mutable_join_token_use()->Swap(made.mutable_use());
@@ -61,9 +69,9 @@ void enrollment::write_use(m::Enrolled made) {
           [self = shared_from_this(),
            made = std::move(made)](const m::CommandResult& outcome) mutable {
             if (!outcome.error().empty())
-              self->refuse(to_caf({errc::failed, outcome.error()}));
+              self->deny({errc::forbidden, outcome.error()});
             else if (!outcome.done())
-              self->refuse(to_caf(reads::used_up_join_token(self->request_)));
+              self->deny(reads::used_up_join_token(self->request_));
             else
               self->promise_.deliver(std::move(made));
           },

@@ -29,6 +29,7 @@ class enrollment : public std::enable_shared_from_this<enrollment> {
   void look();
   void on_found(m::Enrolled& found);
   void write_use(m::Enrolled made);
+  void deny(const m::failure& why);
   void refuse(const caf::error& why) { promise_.deliver(why); }
 
   router_state& router_;

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "actors/ca/enrollment.hpp"
+#include "actors/ca/enrollment_problems.hpp"
 #include "actors/ca/refusal.hpp"
 #include "actors/runtime/digest.hpp"
 #include "messages/ca/authority_update.hpp"
@@ -232,7 +233,8 @@ std::uint64_t query<m::JoinTokenRequest>::run(const read_transaction& txn,
     return index;
   }
   said.issued_unix_ms = request.now_ns() / 1'000'000;
-  said.id = certificates::random_id();
+  said.id = join_token_id(certificates::random_id(), request.uses(),
+                          std::chrono::seconds(ttl / certificates::ns_a_second));
   said.datacenter = request.terms().datacenter();
   said.domain = request.terms().domain();
   said.for_servers = request.server();

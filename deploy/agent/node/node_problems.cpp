@@ -1,4 +1,5 @@
 // Starts the agent's problem monitor.
+#include "actors/ca/enrollment_problems.hpp"
 #include "actors/problems/monitor_actor.hpp"
 #include "actors/runtime/outside.hpp"
 #include "deploy/agent/node/host_conditions.hpp"
@@ -25,6 +26,7 @@ void agent_actors::start_problem_monitor() {
       [validities, lost_voters, directory = data.directory->path(),
        identity = data.directory->cluster_identity(), node = config.node_name,
        addresses = address_watch(config),
+       state = config.server ? &data.storage.machine->state() : nullptr,
        data_dir = data.temporary ? std::filesystem::path() : data.directory->path(),
        damaged = data.directory->damaged(), held = std::make_shared<actors::held_conditions>()] {
         *lost_voters = storage::check_lost_voters(directory, identity);
@@ -33,6 +35,9 @@ void agent_actors::start_problem_monitor() {
                               validities(), actors::problems::unix_time(actors::unix_now_ns())),
                           std::back_inserter(found));
         std::ranges::move(addresses.conditions(), std::back_inserter(found));
+        if (state != nullptr)
+          std::ranges::move(actors::join_token_conditions(*state, actors::unix_now_ns()),
+                            std::back_inserter(found));
         *held = actors::hold_conditions(std::move(found));
       };
   examine();
