@@ -7,7 +7,9 @@
 #include "messages/catalog/kubernetes_sync.hpp"
 #include "messages/text/utf8.hpp"
 #include "storage/catalog/catalog_counts.hpp"
+#include "storage/catalog/catalog_rows.hpp"
 #include "storage/catalog/tables.hpp"
+#include "storage/lmdb/write_journal.hpp"
 #include "storage/read_indexes.hpp"
 #include "storage/timeline/tables.hpp"
 
@@ -15,7 +17,11 @@ namespace troupe::actors::problems {
 
 namespace {
 
+using storage::check_table;
 using storage::service_table;
+
+// With more changed rows, the reader starts over.
+constexpr std::size_t changed_rows_max = 200'000;
 
 std::string first_line(std::string_view text) {
   text.remove_prefix(std::min(text.size(), text.find_first_not_of(" \t\r\n")));
@@ -42,15 +48,15 @@ failing_check::role role_of(const m::HealthCheck& check) {
   return m::is_maintenance(check.check_id()) ? role::maintenance : role::plain;
 }
 
-// The instance that a sidecar belongs to; unset for any other row.
-std::optional<m::NodeService> owner_of(const storage::read_transaction& txn,
-                                       const std::string& node, const m::NodeService& row) {
-  if (row.kind() != "connect-proxy")
-    return std::nullopt;
-  const auto& name = row.proxy().destination_service_name();
-  const auto& id = row.proxy().destination_service_id();
-  auto owner = txn.get<service_table>(service_table::key(node, id.empty() ? name : id));
-  return owner && m::folded(owner->service()) == m::folded(name) ? owner : std::nullopt;
+// Without a type, no agent runs it.
+bool has_result(const m::HealthCheck& row) {
+  return row.type().empty() || !row.output().empty() || row.modify_index() != row.create_index();
+}
+
+bool is_in_startup(const m::HealthCheck& row, last_change since, unix_time now) {
+  return role_of(row) >= failing_check::role::plain && !row.type().empty() &&
+         row.type() != "proxy" && (!has_result(row) || since.is_first_result) &&
+         now < since.time + startup_grace;
 }
 
 void add_check(const storage::read_transaction& txn, const m::HealthCheck& row, last_change since,
@@ -61,13 +67,9 @@ void add_check(const storage::read_transaction& txn, const m::HealthCheck& row, 
                       .text = first_line(row.output().empty() ? row.notes() : row.output()),
                       .runbook = first_url(row.notes()),
                       .since = since.time,
+                      .is_starting = is_in_startup(row, since, now),
+                      .has_run = has_result(row),
                       .is_of_pod = row.type() == m::kubernetes_sync::readiness_check_type};
-  // Without a type, no agent runs it.
-  check.has_run =
-      row.type().empty() || !row.output().empty() || row.modify_index() != row.create_index();
-  check.is_starting = check.is >= failing_check::role::plain && !row.type().empty() &&
-                      row.type() != "proxy" && (!check.has_run || since.is_first_result) &&
-                      now < since.time + startup_grace;
   if (check.is_starting)
     into.valid_until = std::min(into.valid_until, since.time + startup_grace);
   auto& node = into.nodes[m::folded(row.node())];
@@ -100,7 +102,13 @@ bool add_instances(const storage::read_transaction& txn, affected_node& node, st
 
 }  // namespace
 
-catalog_view catalog_view_of(const storage::read_transaction& txn) {
+std::size_t check_reader::instance_count(const storage::read_transaction& txn,
+                                         const std::string& service) const {
+  const auto all = storage::read_instance_count(txn, service);
+  return all - std::min(all, replaced_.replaced(service));
+}
+
+catalog_view check_reader::view(const storage::read_transaction& txn) const {
   const auto services_on = [&txn](const std::string& name) {
     affected_node node{name};
     auto left = rows_read_max;
@@ -110,7 +118,7 @@ catalog_view catalog_view_of(const storage::read_transaction& txn) {
       services.insert(instance.service);
     return services;
   };
-  return {[&txn](const std::string& service) { return storage::read_instance_count(txn, service); },
+  return {[this, &txn](const std::string& service) { return instance_count(txn, service); },
           services_on};
 }
 
@@ -135,38 +143,138 @@ void check_reader::follow_timeline(const storage::read_transaction& txn) {
     timeline_index_ = entry->index();
     tags_.on_entry(*entry);
     if (!entry->check_id().empty() && entry->session_id().empty())
-      since_[storage::check_table::key(entry->node(), entry->check_id())] = {
-          unix_time(entry->time()), entry->was().empty()};
+      since_[check_table::key(entry->node(), entry->check_id())] = {unix_time(entry->time()),
+                                                                    entry->was().empty()};
   }
   timeline_read_ = last;
 }
 
-failing_checks check_reader::read(const storage::read_transaction& txn, unix_time now) {
+void check_reader::follow(const storage::read_transaction& txn) {
+  const storage::journal_range range{std::exchange(moment_, txn.moment()), txn.moment()};
+  const auto checks = txn.journal().keys(check_table::slot, {}, range);
+  const auto instances = txn.journal().keys(service_table::slot, {}, range);
+  if (!checks || !instances || !changed_ ||
+      changed_->checks.size() + changed_->instances.size() > changed_rows_max)
+    return changed_.reset();
+  changed_->checks.insert(checks->begin(), checks->end());
+  changed_->instances.insert(instances->begin(), instances->end());
+}
+
+void check_reader::scan_failing(const storage::read_transaction& txn, const std::string& node) {
   using by_status = storage::check_by_status_table;
-  follow_timeline(txn);
-  const auto known = std::exchange(since_, {});
-  failing_checks found;
-  found.unheld_tags = tags_.read(txn, now);
   for (const auto status : {critical, warning}) {
     const auto prefix = by_status::of_status(status);
-    for (auto rows = txn.scan<by_status>(prefix); !found.is_truncated && rows.next();) {
-      found.is_truncated = since_.size() == rows_read_max;
-      const std::string key(rows.key().substr(prefix.size()));
-      const auto before = known.find(key);
-      const auto since = since_[key] = before == known.end() ? last_change{now} : before->second;
-      if (const auto check = txn.get<storage::check_table>(key))
-        add_check(txn, *check, since, now, found);
-    }
+    const auto of_node = node.empty() ? std::string() : check_table::of_node(node);
+    for (auto rows = txn.scan<by_status>(prefix + of_node); rows.next();)
+      failing_.emplace(status == warning, rows.key().substr(prefix.size()));
   }
+}
+
+void check_reader::apply_changes(const storage::read_transaction& txn, unix_time now) {
+  const auto changed = std::exchange(changed_, changed_rows{});
+  const auto on_check = [&](const std::string& key) {
+    const auto node = storage::first_part(key);
+    if (key == check_table::key(node, m::serf_health_id) ||
+        key == check_table::key(node, m::node_maintenance_id))
+      replaced_.on_node(txn, node, now);
+  };
+  if (!changed) {
+    failing_.clear();
+    history_.clear();
+    replaced_.reset();
+    scan_failing(txn, {});
+    std::ranges::for_each(failing_, on_check, [](const auto& each) { return each.second; });
+    return;
+  }
+  const auto revive = [&](const std::string& key) {
+    if (const auto node = storage::first_part(key); history_.erase(node) > 0)
+      scan_failing(txn, node);
+  };
+  for (const auto& key : changed->instances) {
+    revive(key);
+    replaced_.on_instance(txn, key, now);
+  }
+  for (const auto& key : changed->checks) {
+    revive(key);
+    on_check(key);
+    failing_.erase({false, key});
+    failing_.erase({true, key});
+    const auto status = m::folded(txn.get<check_table>(key).value_or(m::HealthCheck()).status());
+    if (status == critical || status == warning)
+      failing_.emplace(status == warning, key);
+  }
+}
+
+bool check_reader::has_starting_check(const storage::read_transaction& txn, const std::string& key,
+                                      unix_time now) const {
+  const auto row = txn.get<service_table>(key);
+  const auto is_starting = [&](const m::HealthCheck& check) {
+    const auto known = since_.find(check_table::key(check.node(), check.check_id()));
+    return check.status() == critical &&
+           is_in_startup(check, known == since_.end() ? last_change{now} : known->second, now);
+  };
+  return row &&
+         std::ranges::any_of(storage::checks_of_instance(txn, storage::first_part(key), row->id()),
+                             is_starting);
+}
+
+void check_reader::add_failing(const storage::read_transaction& txn, unix_time now,
+                               failing_checks& into) {
+  const auto known = std::exchange(since_, {});
+  std::string current;  // a node that is not history
+  for (auto each = failing_.begin(); each != failing_.end() && !into.is_truncated;) {
+    const auto key = each->second;
+    const auto node = storage::first_part(key);
+    if (node != current && (history_.contains(node) || replaced_.is_history(txn, node))) {
+      history_.insert(node);
+      each = failing_.erase(each);
+      continue;
+    }
+    current = node;
+    ++each;
+    into.is_truncated = since_.size() == rows_read_max;
+    const auto before = known.find(key);
+    const auto since = since_[key] = before == known.end() ? last_change{now} : before->second;
+    if (const auto check = txn.get<check_table>(key))
+      add_check(txn, *check, since, now, into);
+  }
+}
+
+bool check_reader::drop_replaced(affected_node& node) const {
+  if (std::ranges::count(node.checks, failing_check::role::gossip, &failing_check::is) == 0)
+    return false;
+  if (node.instances.empty())
+    return replaced_.is_replaced(service_table::of_node(node.name));
+  std::erase_if(node.instances, [&](const auto& each) {
+    return replaced_.is_replaced(service_table::key(node.name, each.first));
+  });
+  return node.instances.empty();
+}
+
+failing_checks check_reader::read(const storage::read_transaction& txn, unix_time now) {
+  follow(txn);
+  follow_timeline(txn);
+  apply_changes(txn, now);
+  replaced_.match(
+      txn, [&](const std::string& key) { return has_starting_check(txn, key, now); }, now);
+  failing_checks found;
+  found.unheld_tags = tags_.read(txn, now);
+  add_failing(txn, now, found);
   auto left = rows_read_max;
-  for (auto& [key, node] : found.nodes) {
-    if (!node.checks.empty() && !add_instances(txn, node, left))
-      found.is_truncated = true;
+  for (auto each = found.nodes.begin(); each != found.nodes.end();) {
+    auto& node = each->second;
+    const bool is_whole = node.checks.empty() || add_instances(txn, node, left);
+    found.is_truncated = found.is_truncated || !is_whole;
+    const bool is_gone = drop_replaced(node) && is_whole;
     for (const auto& [id, instance] : node.instances)
       found.instance_counts.try_emplace(instance.service);
+    each = is_gone ? found.nodes.erase(each) : std::next(each);
   }
   for (auto& [service, count] : found.instance_counts)
-    count = storage::read_instance_count(txn, service);
+    count = instance_count(txn, service);
+  // What a failed transaction did not find is still there.
+  if (txn.failed())
+    changed_.reset();
   return found;
 }
 

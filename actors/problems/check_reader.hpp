@@ -1,12 +1,18 @@
-// Reads the failing checks from a server's state. Its cost does not depend on those that pass.
+// Reads the failing checks from a server's state. Its cost depends neither on those that pass nor
+// on replaced hosts.
 #pragma once
 
 #include <cstdint>
+#include <optional>
+#include <set>
 #include <string>
 #include <unordered_map>
+#include <unordered_set>
+#include <utility>
 
 #include "actors/problems/check_rules.hpp"
 #include "actors/problems/lost_services.hpp"
+#include "actors/problems/replacement_reader.hpp"
 #include "actors/problems/tag_reader.hpp"
 #include "storage/lmdb/transaction.hpp"
 
@@ -23,19 +29,42 @@ struct last_change {
   bool is_first_result = false;
 };
 
-// Valid as long as `txn`.
-catalog_view catalog_view_of(const storage::read_transaction& txn);
-
 class check_reader {
  public:
   // Differs whenever the result of read() may.
   static std::uint64_t version(const storage::read_transaction& txn);
+  // Notes which rows have changed. Call it often, even without a read(): the journal is short.
+  void follow(const storage::read_transaction& txn);
   // A check that the timeline does not mention has failed since it was first read.
   failing_checks read(const storage::read_transaction& txn, unix_time now);
+  // Without the instances that the last read() found replaced. Valid as long as `txn`.
+  catalog_view view(const storage::read_transaction& txn) const;
+  replacement_reader& replaced() { return replaced_; }
 
  private:
-  void follow_timeline(const storage::read_transaction& txn);
+  struct changed_rows {
+    std::set<std::string> checks = {};
+    std::set<std::string> instances = {};
+  };
 
+  void follow_timeline(const storage::read_transaction& txn);
+  void apply_changes(const storage::read_transaction& txn, unix_time now);
+  // Of all nodes if `node` is empty.
+  void scan_failing(const storage::read_transaction& txn, const std::string& node);
+  bool has_starting_check(const storage::read_transaction& txn, const std::string& key,
+                          unix_time now) const;
+  void add_failing(const storage::read_transaction& txn, unix_time now, failing_checks& into);
+  // True: nothing is left of it.
+  bool drop_replaced(affected_node& node) const;
+  std::size_t instance_count(const storage::read_transaction& txn,
+                             const std::string& service) const;
+
+  std::uint64_t moment_ = 0;             // of the last follow()
+  std::optional<changed_rows> changed_;  // since the last read(); unset: any may have
+  // Whether it only warns, and the check's key. Without those of history_.
+  std::set<std::pair<bool, std::string>> failing_;
+  std::unordered_set<std::string> history_;  // folded names of replaced nodes
+  replacement_reader replaced_;
   std::uint64_t timeline_read_ = 0;
   std::uint64_t timeline_index_ = 0;  // of that entry
   tag_reader tags_;

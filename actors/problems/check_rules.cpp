@@ -1,6 +1,7 @@
 #include "actors/problems/check_rules.hpp"
 
 #include <algorithm>
+#include <iterator>
 #include <set>
 #include <tuple>
 
@@ -15,6 +16,7 @@ using m::acl::resource;
 using role = failing_check::role;
 
 constexpr std::size_t services_named_max = 3;
+constexpr std::size_t causes_named_max = 3;
 
 struct cause {
   draft problem;
@@ -22,7 +24,35 @@ struct cause {
   std::string_view runbook = {};
   unix_time since = unix_time::max();
   std::set<const affected_instance*> instances = {};
+  std::vector<const cause*> parts = {};  // of a service's entry: the nodes that it stands for
 };
+
+std::set<std::string> services_in(const cause& of) {
+  std::set<std::string> services;
+  for (const auto* instance : of.instances)
+    services.insert(instance->service);
+  return services;
+}
+
+std::string detail_of(const cause& of) {
+  std::vector<std::string> texts;
+  const auto& text = of.main->text.empty() ? of.main->name : of.main->text;
+  if (of.problem.kind == "service_check")
+    texts.push_back(text + (of.main->text.empty() ? " (on " : " (" + of.main->name + " on ") +
+                    of.problem.node + ")");
+  else if (of.parts.empty())
+    return text;
+  for (std::size_t at = 0; at < std::min(of.parts.size(), causes_named_max); ++at)
+    texts.push_back(of.parts[at]->problem.title);
+  if (of.parts.size() > causes_named_max)
+    texts.push_back(fmt::format("and {} more", of.parts.size() - causes_named_max));
+  return fmt::format("{}", fmt::join(texts, "; "));
+}
+
+bool is_outage_of_node(const cause& of) {
+  return of.main->is <= role::exclusion && of.problem.service.empty() &&
+         of.problem.severity != maintenance;
+}
 
 auto weight_of(const failing_check& check) {
   return std::tuple(!check.is_critical, check.is, !check.sidecar.empty(), check.text.empty());
@@ -67,8 +97,13 @@ class check_grouping {
       else
         out_.has_hidden = true;
     }
-    for (auto& [id, each] : causes_)
-      out_.problems.push_back(describe(each));
+    merge_by_service();
+    for (auto& [id, each] : causes_) {
+      const auto services = services_in(each);
+      const auto has_entry = [this](const auto& service) { return merged_.contains(service); };
+      if (!is_outage_of_node(each) || services.empty() || !std::ranges::all_of(services, has_entry))
+        out_.problems.push_back(describe(each));
+    }
     for (const auto& each : failing_.unheld_tags) {
       if (reads_all_nodes_ && may_(resource::service, each.service()))
         out_.problems.push_back(each);
@@ -189,34 +224,88 @@ class check_grouping {
            capacities_.at(service).down() < failing_.instance_counts.at(service);
   }
 
+  // A service with several causes gets one entry for all of them. Servers have their own kinds.
+  void merge_by_service() {
+    std::map<std::string, std::vector<const cause*>> of_nodes;
+    for (const auto& [id, each] : causes_) {
+      if (each.problem.severity == maintenance)
+        continue;
+      for (const auto& service : services_in(each)) {
+        unplanned_.insert(service);
+        if (each.problem.service.empty() && each.main->is_critical && service != "consul")
+          of_nodes[service].push_back(&each);
+      }
+    }
+    for (auto& [service, parts] : of_nodes) {
+      const auto own = causes_.find(problem_id("service_check", {}, service));
+      if (own == causes_.end() && parts.size() == 1)
+        continue;
+      std::ranges::stable_sort(parts, {}, [](const auto* each) { return each->main->is; });
+      const auto& first = *parts.front();
+      auto& entry = own != causes_.end() ? own->second
+                                         : add({.kind = first.problem.kind,
+                                                .severity = warning,
+                                                .title = service,
+                                                .service = service,
+                                                .arguments = first.problem.arguments},
+                                               *first.main);
+      for (const auto* part : parts) {
+        entry.since = std::min(entry.since, part->since);
+        std::ranges::copy_if(
+            part->instances, std::inserter(entry.instances, entry.instances.end()),
+            [&entry](const auto* each) { return each->service == entry.problem.service; });
+      }
+      entry.parts = std::move(parts);
+      merged_.insert(service);
+    }
+  }
+
+  // The only rule for the severity of a service.
+  m::AffectedService judge(const std::string& service) const {
+    const auto down = down_.at(service);
+    const auto total = std::max(down, failing_.instance_counts.at(service));
+    auto severity = unplanned_.contains(service) || down == total ? warning : maintenance;
+    if (capacities_.at(service).is_critical(total) ||
+        (failing_.is_truncated && down > 0 && unplanned_.contains(service)))
+      severity = critical;
+    m::AffectedService judged;
+    judged.set_name(service);
+    judged.set_severity(std::string(severity));
+    if (reads_all_nodes_) {
+      judged.set_healthy(static_cast<int>(total - down));
+      judged.set_expected(static_cast<int>(total));
+    }
+    return judged;
+  }
+
   m::Problem describe(cause& of) const {
-    of.problem.detail = of.main->text.empty() ? of.main->name : of.main->text;
-    if (of.problem.kind == "service_check")
-      of.problem.detail +=
-          (of.main->text.empty() ? " (on " : " (" + of.main->name + " on ") + of.problem.node + ")";
+    of.problem.detail = detail_of(of);
     auto problem = make_problem(of.problem);
     problem.set_since(of.since.count());
     problem.set_runbook(std::string(of.runbook));
-    std::set<std::string> services;
-    for (const auto* instance : of.instances)
-      services.insert(instance->service);
-    if (of.main->is <= role::exclusion && problem.severity() != maintenance) {
+    const auto services = services_in(of);
+    for (const auto* part : of.parts) {
+      if (is_outage_of_node(*part))
+        problem.add_explains(problem_id("agent", part->problem.node));
+    }
+    if (is_outage_of_node(of)) {
       problem.add_explains(problem_id("agent", problem.node()));
       if (services.empty() || services == std::set<std::string>{"consul"})
         problem.add_caused_by(problem_id("server_unreachable", problem.node()));
     }
     if (services.empty())
       return problem;
+    const bool is_down = of.main->is_critical || !of.parts.empty();
     problem.set_impact(counted(of.instances.size(), "instance") +
-                       (of.main->is_critical ? " affected" : " with a warning"));
-    const auto is_critical = [this](const std::string& service) {
-      return failing_.is_truncated ||
-             capacities_.at(service).is_critical(failing_.instance_counts.at(service));
-    };
-    if (of.main->is_critical && problem.severity() == warning &&
-        std::ranges::any_of(services, is_critical))
-      problem.set_severity(std::string(critical));
-    if (of.main->is_critical && reads_all_nodes_)
+                       (is_down ? " affected" : " with a warning"));
+    for (const auto& service : services) {
+      if (problem.service().empty() && merged_.contains(service))
+        continue;
+      const auto& judged = *problem.add_services() = judge(service);
+      if (is_down && problem.severity() == warning && judged.severity() == critical)
+        problem.set_severity(std::string(critical));
+    }
+    if (is_down && reads_all_nodes_)
       add_outages(services, problem);
     return problem;
   }
@@ -250,8 +339,10 @@ class check_grouping {
   const may_read& may_;
   bool reads_all_nodes_;
   capacity_table capacities_ = capacities_of(failing_);  // also on hidden nodes
-  std::unordered_map<std::string, cause> causes_;        // by ID
-  std::unordered_map<std::string, std::size_t> down_;    // critical instances, by service
+  std::map<std::string, cause> causes_;                  // by ID
+  std::set<std::string> unplanned_;  // services with a cause other than maintenance
+  std::set<std::string> merged_;     // services whose entry stands for nodes
+  std::unordered_map<std::string, std::size_t> down_;  // critical instances, by service
   check_problems out_;
 };
 

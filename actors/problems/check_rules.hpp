@@ -40,6 +40,7 @@ struct affected_node {
   std::map<std::string, affected_instance> instances = {};
 };
 
+// Without the instances and nodes that have been replaced.
 struct failing_checks {
   std::map<std::string, affected_node> nodes;                    // by folded name
   std::unordered_map<std::string, std::size_t> instance_counts;  // of their services

@@ -30,6 +30,7 @@ constexpr std::size_t cached_lists_max = 32;
 // Reading the checks may take 1/500 of a core, and save up for this long.
 constexpr int rest_per_cpu_time = 500;
 constexpr auto saved_rest_max = 10s;
+constexpr auto rest_max = 30s;  // the first read also visits every replaced host
 
 std::chrono::nanoseconds thread_cpu_time() {
   timespec used{};
@@ -60,11 +61,14 @@ class list_state {
 
   explicit list_state(pointer self) : self_(self) {}
 
-  problem_list_actor::behavior_type start(monitor_needs needs) {
+  problem_list_actor::behavior_type start(monitor_needs needs, shared_marks marks) {
     needs_ = std::move(needs);
+    marks_ = std::move(marks);
     // All from the monitor.
     return {
         [this](m::Problems& found) {
+          if (found.has_replaced())
+            return on_marks(found.replaced());
           if (found.SerializeAsString() != monitored_.SerializeAsString())
             is_changed_ = has_new_reports_ = true;
           monitored_ = std::move(found);
@@ -75,6 +79,17 @@ class list_state {
   }
 
  private:
+  void on_marks(const m::ReplacementMarks& received) {
+    if (!version_)
+      refresh();
+    if (!reader_.replaced().merge(received))
+      return;
+    checks_.valid_until = unix_time::min();
+    // A new server must not show replaced hosts for a whole rest.
+    if (!std::exchange(has_merged_marks_, true))
+      rests_until_ = {};
+  }
+
   caf::result<m::ProblemList> on_query(const m::ProblemsQuery& query) {
     const auto who =
         needs_.access ? needs_.access->find(query.context()) : m::result<caller_ptr>(nullptr);
@@ -105,6 +120,8 @@ class list_state {
     const bool may_read_state = now.steady >= rests_until_;
     if (may_read_state)
       read_checks(now.wall);
+    else
+      follow_checks();
     check_leader(now);
     check_syncs(now);
     if (!std::exchange(is_changed_, false))
@@ -115,18 +132,26 @@ class list_state {
     restricted_.clear();
     if (may_read_state)
       rests_until_ = std::max(rests_until_, now.steady - saved_rest_max) +
-                     (thread_cpu_time() - began) * rest_per_cpu_time;
+                     std::min<std::chrono::nanoseconds>(
+                         (thread_cpu_time() - began) * rest_per_cpu_time, rest_max);
+  }
+
+  void follow_checks() {
+    if (const auto txn = storage::read_transaction::open(*needs_.state))
+      reader_.follow(*txn);
   }
 
   void read_checks(unix_time now) {
     const auto read = storage::checked_read(*needs_.state, [&](const auto& txn) {
       const auto version = check_reader::version(txn);
+      reader_.follow(txn);
       if (version != version_ || now >= checks_.valid_until) {
         checks_ = reader_.read(txn, now);
+        marks_->store(std::make_shared<const m::ReplacementMarks>(reader_.replaced().marks()));
         is_changed_ = true;
       }
       if (std::exchange(has_new_reports_, false) || is_changed_) {
-        lost_.update(monitored_, checks_, catalog_view_of(txn), now);
+        lost_.update(monitored_, checks_, reader_.view(txn), now);
         is_changed_ = true;
       }
       return version;
@@ -200,6 +225,8 @@ class list_state {
   lost_services lost_;
   bool has_new_reports_ = false;  // since lost_ was updated
   check_reader reader_;
+  shared_marks marks_;
+  bool has_merged_marks_ = false;
   failing_checks checks_;
   std::optional<std::uint64_t> version_;  // of checks_; unset: they could not be read
   unix_time checked_at_{0};
@@ -238,11 +265,12 @@ may_read read_access_of(caller_ptr who) {
   };
 }
 
-problem_list_actor spawn_problem_list(caf::actor_system& system, monitor_needs needs) {
-  return spawn_metered<caf::detached>(system,
-                                      [needs = std::move(needs)](list_state::pointer self) mutable {
-                                        return self->state.start(std::move(needs));
-                                      });
+problem_list_actor spawn_problem_list(caf::actor_system& system, monitor_needs needs,
+                                      shared_marks marks) {
+  return spawn_metered<caf::detached>(system, [needs = std::move(needs), marks = std::move(marks)](
+                                                  list_state::pointer self) mutable {
+    return self->state.start(std::move(needs), std::move(marks));
+  });
 }
 
 }  // namespace troupe::actors::problems

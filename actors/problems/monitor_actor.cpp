@@ -17,6 +17,7 @@
 #include "actors/problems/list_actor.hpp"
 #include "actors/problems/list_request.hpp"
 #include "actors/problems/problem_list.hpp"
+#include "actors/problems/replacement_reader.hpp"
 #include "actors/problems/restore_reader.hpp"
 #include "actors/runtime/knowledge.hpp"
 #include "actors/runtime/outside.hpp"
@@ -45,7 +46,7 @@ class monitor_state {
   problem_monitor_actor::behavior_type start(monitor_needs needs) {
     needs_ = std::move(needs);
     if (is_server()) {
-      list_ = spawn_problem_list(self_->system(), needs_);
+      list_ = spawn_problem_list(self_->system(), needs_, own_marks_);
       self_->link_to(list_);
     }
     on_tick();
@@ -151,6 +152,8 @@ class monitor_state {
     const auto interval = report_interval(needs_.pool_members());
     if (!is_server() && content == reported_ && now().steady < reported_at_ + interval)
       return;
+    if (is_server())
+      *report.mutable_replaced() = marks_ahead(*own_marks_->load(), leader_marks_);
     const auto then = [this, source, content,
                        sent = now().wall](const m::result<m::Problems>& all) {
       is_reported_ = all.has_value();
@@ -165,6 +168,10 @@ class monitor_state {
       if (!all)
         return fail(source, m::text_of(all.error()));
       compare_clocks(sent, unix_time(all->now()));
+      if (all->has_replaced())
+        leader_marks_ = all->replaced();
+      if (is_server() && leader_marks_.version() != own_marks_->load()->version())
+        merge_marks(leader_marks_);
       agents_.assign(all->problems().begin(), all->problems().end());
       std::erase_if(agents_, [&](const auto& each) { return each.node() == needs_.node; });
       cluster_.set(source, agents_, now());
@@ -172,6 +179,14 @@ class monitor_state {
     // A fault that all agents have must not flood the leader.
     poll<m::Problems>(source, is_server() ? tick_interval : interval / 10, needs_.router,
                       as_this_node(std::move(report)), then);
+  }
+
+  void merge_marks(const m::ReplacementMarks& marks) {
+    if (marks.marks().empty())
+      return;
+    m::Problems message;
+    *message.mutable_replaced() = marks;
+    self_->send(list_, std::move(message));
   }
 
   caf::result<m::Problems> on_report(const m::AgentProblemReport& report) {
@@ -186,6 +201,9 @@ class monitor_state {
     if (own_work(report.context(), needs_.datacenter)) {
       for (auto& each : reports_->all())
         *all.add_problems() = std::move(each);
+      merge_marks(report.replaced());
+      if (const auto own = own_marks_->load(); own->version() != report.replaced().version())
+        *all.mutable_replaced() = *own;
     }
     return all;
   }
@@ -320,6 +338,9 @@ class monitor_state {
   monitor_needs needs_;
   problem_list_actor list_;                 // of a server
   std::map<std::string, steady_time> due_;  // by source; max(): a request is under way
+  shared_marks own_marks_ =
+      std::make_shared<latest<m::ReplacementMarks>>(std::make_shared<const m::ReplacementMarks>());
+  m::ReplacementMarks leader_marks_;
   problem_sources own_;
   problem_sources cluster_;
   held_conditions idle_features_;

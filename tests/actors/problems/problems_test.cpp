@@ -93,6 +93,31 @@ TEST(problem_rules, a_node_explains_its_checks_but_a_warning_no_critical_alias) 
   EXPECT_EQ(list.problems(1).impact(), "1 of 3 healthy");
 }
 
+TEST(problem_rules, a_service_has_one_entry_whatever_its_causes) {
+  failing_checks failing{.nodes = {}, .instance_counts = {{"web", 6}, {"db", 2}}};
+  for (const auto* node : {"a", "b", "c", "d"})
+    failing.nodes[node] = {node, {{role::gossip}}, {{"1", {"web"}}}};
+  const auto listed = [&] {
+    return group_checks(
+               failing, [](auto, auto) { return true; }, true)
+        .problems;
+  };
+  ASSERT_THAT(brief(listed()), ElementsAre("critical node_down/web/"));
+  EXPECT_EQ(listed()[0].impact(), "2 of 6 healthy");
+  EXPECT_EQ(listed()[0].detail(), "Node a is down; Node b is down; Node c is down; and 1 more");
+  EXPECT_THAT(listed()[0].explains(), testing::Contains(problem_id("agent", "d")));
+
+  failing.nodes["a"].instances["2"] = {"db"};
+  failing.nodes["e"] = {"e", {}, {{"1", {"web", {{role::plain, false}}}}}};
+  const auto all = listed();
+  ASSERT_THAT(brief(all), ElementsAre("warning node_down//a", "critical service_check/web/"));
+  for (const auto& each : all) {
+    ASSERT_EQ(each.services_size(), 1);
+    EXPECT_EQ(each.services(0).severity(), each.severity());
+  }
+  EXPECT_EQ(all[0].services(0).name(), "db");
+}
+
 TEST(problem_rules, an_unfinished_upgrade_lag_and_an_overdue_backup) {
   const auto status = parsed<m::DatacenterStatus>(R"(now: 4000000000
       servers {voter: true state: "ok" version: "0.12.0" leader: true snapshot_interval_seconds: 1 last_snapshot: 1}
