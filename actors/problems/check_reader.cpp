@@ -20,9 +20,6 @@ namespace {
 using storage::check_table;
 using storage::service_table;
 
-// With more changed rows, the reader starts over.
-constexpr std::size_t changed_rows_max = 200'000;
-
 std::string first_line(std::string_view text) {
   text.remove_prefix(std::min(text.size(), text.find_first_not_of(" \t\r\n")));
   return std::string(m::utf8_front(text.substr(0, text.find_first_of("\r\n")), text_bytes_max));
@@ -149,17 +146,6 @@ void check_reader::follow_timeline(const storage::read_transaction& txn) {
   timeline_read_ = last;
 }
 
-void check_reader::follow(const storage::read_transaction& txn) {
-  const storage::journal_range range{std::exchange(moment_, txn.moment()), txn.moment()};
-  const auto checks = txn.journal().keys(check_table::slot, {}, range);
-  const auto instances = txn.journal().keys(service_table::slot, {}, range);
-  if (!checks || !instances || !changed_ ||
-      changed_->checks.size() + changed_->instances.size() > changed_rows_max)
-    return changed_.reset();
-  changed_->checks.insert(checks->begin(), checks->end());
-  changed_->instances.insert(instances->begin(), instances->end());
-}
-
 void check_reader::scan_failing(const storage::read_transaction& txn, const std::string& node) {
   using by_status = storage::check_by_status_table;
   for (const auto status : {critical, warning}) {
@@ -170,39 +156,58 @@ void check_reader::scan_failing(const storage::read_transaction& txn, const std:
   }
 }
 
-void check_reader::apply_changes(const storage::read_transaction& txn, unix_time now) {
-  const auto changed = std::exchange(changed_, changed_rows{});
-  const auto on_check = [&](const std::string& key) {
-    const auto node = storage::first_part(key);
-    if (key == check_table::key(node, m::serf_health_id) ||
-        key == check_table::key(node, m::node_maintenance_id))
-      replaced_.on_node(txn, node, now);
-  };
-  if (!changed) {
-    failing_.clear();
-    history_.clear();
-    replaced_.reset();
-    scan_failing(txn, {});
-    std::ranges::for_each(failing_, on_check, [](const auto& each) { return each.second; });
+void check_reader::on_check(const storage::read_transaction& txn, const std::string& key,
+                            unix_time now) {
+  const auto node = storage::first_part(key);
+  if (key == check_table::key(node, m::serf_health_id) ||
+      key == check_table::key(node, m::node_maintenance_id))
+    replaced_.on_node(txn, node, now);
+}
+
+void check_reader::start_over(const storage::read_transaction& txn, unix_time now) {
+  failing_.clear();
+  history_.clear();
+  replaced_.reset();
+  scan_failing(txn, {});
+  for (const auto& [is_warning, key] : failing_)
+    on_check(txn, key, now);
+}
+
+void check_reader::match(const storage::read_transaction& txn, unix_time now) {
+  follow_timeline(txn);
+  replaced_.match(
+      txn, [&](const std::string& key) { return has_starting_check(txn, key, now); }, now);
+}
+
+void check_reader::follow(const storage::read_transaction& txn, unix_time now) {
+  const storage::journal_range range{std::exchange(moment_, txn.moment()), txn.moment()};
+  const auto checks = txn.journal().keys(check_table::slot, {}, range);
+  const auto instances = txn.journal().keys(service_table::slot, {}, range);
+  if (!checks || !instances || has_missed_changes_) {
+    has_missed_changes_ = true;
     return;
   }
   const auto revive = [&](const std::string& key) {
     if (const auto node = storage::first_part(key); history_.erase(node) > 0)
       scan_failing(txn, node);
   };
-  for (const auto& key : changed->instances) {
+  for (const auto& key : *instances) {
     revive(key);
     replaced_.on_instance(txn, key, now);
   }
-  for (const auto& key : changed->checks) {
+  for (const auto& key : *checks) {
     revive(key);
-    on_check(key);
+    on_check(txn, key, now);
     failing_.erase({false, key});
     failing_.erase({true, key});
     const auto status = m::folded(txn.get<check_table>(key).value_or(m::HealthCheck()).status());
     if (status == critical || status == warning)
       failing_.emplace(status == warning, key);
   }
+  if (!checks->empty() || !instances->empty())
+    match(txn, now);
+  // What a failed transaction did not find is still there.
+  has_missed_changes_ = txn.failed().has_value();
 }
 
 bool check_reader::has_starting_check(const storage::read_transaction& txn, const std::string& key,
@@ -252,11 +257,10 @@ bool check_reader::drop_replaced(affected_node& node) const {
 }
 
 failing_checks check_reader::read(const storage::read_transaction& txn, unix_time now) {
-  follow(txn);
-  follow_timeline(txn);
-  apply_changes(txn, now);
-  replaced_.match(
-      txn, [&](const std::string& key) { return has_starting_check(txn, key, now); }, now);
+  follow(txn, now);
+  if (has_missed_changes_)
+    start_over(txn, now);
+  match(txn, now);
   failing_checks found;
   found.unheld_tags = tags_.read(txn, now);
   add_failing(txn, now, found);
@@ -272,9 +276,7 @@ failing_checks check_reader::read(const storage::read_transaction& txn, unix_tim
   }
   for (auto& [service, count] : found.instance_counts)
     count = instance_count(txn, service);
-  // What a failed transaction did not find is still there.
-  if (txn.failed())
-    changed_.reset();
+  has_missed_changes_ = txn.failed().has_value();
   return found;
 }
 

@@ -3,7 +3,6 @@
 #pragma once
 
 #include <cstdint>
-#include <optional>
 #include <set>
 #include <string>
 #include <unordered_map>
@@ -33,8 +32,8 @@ class check_reader {
  public:
   // Differs whenever the result of read() may.
   static std::uint64_t version(const storage::read_transaction& txn);
-  // Notes which rows have changed. Call it often, even without a read(): the journal is short.
-  void follow(const storage::read_transaction& txn);
+  // Its cost follows the changed rows. Call it often, even without a read(): the journal is short.
+  void follow(const storage::read_transaction& txn, unix_time now);
   // A check that the timeline does not mention has failed since it was first read.
   failing_checks read(const storage::read_transaction& txn, unix_time now);
   // Without the instances that the last read() found replaced. Valid as long as `txn`.
@@ -42,13 +41,10 @@ class check_reader {
   replacement_reader& replaced() { return replaced_; }
 
  private:
-  struct changed_rows {
-    std::set<std::string> checks = {};
-    std::set<std::string> instances = {};
-  };
-
   void follow_timeline(const storage::read_transaction& txn);
-  void apply_changes(const storage::read_transaction& txn, unix_time now);
+  void start_over(const storage::read_transaction& txn, unix_time now);
+  void on_check(const storage::read_transaction& txn, const std::string& key, unix_time now);
+  void match(const storage::read_transaction& txn, unix_time now);
   // Of all nodes if `node` is empty.
   void scan_failing(const storage::read_transaction& txn, const std::string& node);
   bool has_starting_check(const storage::read_transaction& txn, const std::string& key,
@@ -59,8 +55,8 @@ class check_reader {
   std::size_t instance_count(const storage::read_transaction& txn,
                              const std::string& service) const;
 
-  std::uint64_t moment_ = 0;             // of the last follow()
-  std::optional<changed_rows> changed_;  // since the last read(); unset: any may have
+  std::uint64_t moment_ = 0;  // of the last follow()
+  bool has_missed_changes_ = true;
   // Whether it only warns, and the check's key. Without those of history_.
   std::set<std::pair<bool, std::string>> failing_;
   std::unordered_set<std::string> history_;  // folded names of replaced nodes

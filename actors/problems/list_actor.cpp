@@ -116,12 +116,13 @@ class list_state {
 
   void refresh() {
     const moment now{self_->clock().now(), unix_time(unix_now_ns())};
+    // Not counted toward the rest, or a burst of registrations would delay the list.
+    if (const auto txn = storage::read_transaction::open(*needs_.state))
+      reader_.follow(*txn, now.wall);
     const auto began = thread_cpu_time();
     const bool may_read_state = now.steady >= rests_until_;
     if (may_read_state)
       read_checks(now.wall);
-    else
-      follow_checks();
     check_leader(now);
     check_syncs(now);
     if (!std::exchange(is_changed_, false))
@@ -136,15 +137,9 @@ class list_state {
                          (thread_cpu_time() - began) * rest_per_cpu_time, rest_max);
   }
 
-  void follow_checks() {
-    if (const auto txn = storage::read_transaction::open(*needs_.state))
-      reader_.follow(*txn);
-  }
-
   void read_checks(unix_time now) {
     const auto read = storage::checked_read(*needs_.state, [&](const auto& txn) {
       const auto version = check_reader::version(txn);
-      reader_.follow(txn);
       if (version != version_ || now >= checks_.valid_until) {
         checks_ = reader_.read(txn, now);
         marks_->store(std::make_shared<const m::ReplacementMarks>(reader_.replaced().marks()));
