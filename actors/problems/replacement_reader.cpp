@@ -79,7 +79,8 @@ std::uint64_t window_start_in(const storage::read_transaction& txn, const instan
   const auto entry = at(number);
   auto start = number == end ? died : entry.index();
   const auto node = txn.get<storage::node_table>(storage::node_table::key(entry.node()));
-  if (node && entry.kind() == m::timeline_kinds::member && entry.was().empty())
+  if (node && entry.kind() == m::timeline_kinds::member && entry.was().empty() &&
+      entry.now() == "alive")
     start = std::min(start, std::max(node->create_index(), at(number - 1).index() + 1));
   return std::max(start, oldest.index + 1);
 }
