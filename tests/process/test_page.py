@@ -44,7 +44,7 @@ def test_worst_impact_first_with_filters_sorting_and_search(agents, open_tab):
     lists(tab, "vault", "api", "cache", "consul")
     tab.fill("Health", "Critical")
     tab.fill("Sort", "Name A\u2013Z")
-    lists(tab, "api", "vault")
+    lists(tab, "vault")  # api has only a warning, as in the problem list
     assert tab.run("location.hash") == "#/services?health=critical&sort=name"
     lists(open_tab(agent, "#/services?health=failing&sort=-name"), "vault", "cache", "api")
     tab.fill("Health", "Any health")

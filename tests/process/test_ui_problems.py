@@ -5,6 +5,7 @@ import signal
 import pytest
 
 from support import peering
+from support.agent import wait_for
 from support.mesh_traffic import api
 from support.problems import all_clear, exactly
 from support.sites import site, wan_address
@@ -86,3 +87,31 @@ def test_maintenance_of_mesh_services_is_one_row(agents, open_tab):
         tab.wait("document.querySelector('main h2[aria-live]').innerText === '1 in maintenance'")
         api(agent, "PUT", f"{path}?enable=false")
         tab.shows("Nothing is wrong")
+
+
+def test_the_services_have_the_severity_of_the_problem_list(agents, open_tab):
+    agent = agents(UI_FLAG)
+
+    def host(name, **more):
+        api(agent, "PUT", "catalog/register", {"Node": name, "Address": "10.1.0.1", "Service": {"Service": "web"}, **more})
+
+    # As the leader words it, which would otherwise rewrite it.
+    dead = {"CheckID": "serfHealth", "Name": "Serf Health Status", "Status": "critical", "Output": "Agent not live or unreachable"}
+    wait_for(lambda: api(agent, "GET", "health/node/n1"), what="the server's own node")
+    for name in "abc":
+        host(name)
+    for name in "bc":
+        host(name, Check=dead)
+    tab = open_tab(agent, "#/services?health=critical")
+    tab.row("web", "1 of 3 healthy")
+    tab.go("#/now")
+    tab.row("web", "1 of 3 healthy", "Node b is down; Node c is down")
+    host("d")
+    tab.go("#/services?health=failing")
+    tab.row("web", "2 of 3 healthy")
+    tab.fill("Health", "Critical")
+    tab.shows("No service matches.")
+    host("e")
+    tab.go("#/services?health=passing")
+    tab.row("web", "3 of 3 healthy")
+    assert tab.errors() == []

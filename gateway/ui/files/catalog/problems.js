@@ -3,8 +3,9 @@
 /**
  * @typedef {{ID: string, Kind: string, Severity: "critical" | "warning" | "unknown" | "maintenance", Title: string,
  *   Impact: string, NextStep: string, Since: string, Detail?: string, Node?: string, Service?: string,
- *   Subject?: string, Runbook?: string, Manual?: string, ServicesDown?: number}} Problem
+ *   Subject?: string, Runbook?: string, Manual?: string, ServicesDown?: number, Services?: AffectedService[]}} Problem
  */
+/** @typedef {{Name: string, Severity: "critical" | "warning" | "maintenance", Expected?: number}} AffectedService */
 /**
  * @typedef {{Status: "ok" | "unknown" | "warning" | "critical", Counts: Record<string, number>, Problems: Problem[],
  *   Omitted: number}} ProblemList

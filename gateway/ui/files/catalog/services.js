@@ -8,6 +8,7 @@ import {ago} from "../core/times.js";
 import {choice, count_text, has_health, health_choice, order, sort_choice} from "./filters.js";
 import {after_typing, instance_filter} from "./instance_search.js";
 import {of_peer, peer_notice} from "./peers.js";
+import {unjudged, Verdicts} from "./verdicts.js";
 
 /** @typedef {import("../core/shapes.js").ServiceRow & {gone?: boolean, since?: string, outdated?: boolean}} Row */
 
@@ -16,7 +17,7 @@ const shown_tags = 6;
 /** @param {Row} row */
 function health_text({status: state, total, failing}) {
   if (total === 0) return "No instances";
-  return state === "warning"
+  return state === "warning" && failing === 0
     ? `${plural(total, "instance")}, with a warning`
     : `${total - failing} of ${total} healthy`;
 }
@@ -51,6 +52,7 @@ export function open(here, frame) {
   let by_instance = {text: "", names: new Set()};
   /** @type {Memory<Row>} */
   const memory = new Memory(show);
+  const verdicts = peer ? null : new Verdicts(frame, show);
   const title = peer ? `Services imported from ${peer}` : "Services";
   const heading = h("h2", {}, title);
   const notice = peer_notice();
@@ -87,10 +89,17 @@ export function open(here, frame) {
     return peer ? "No services are imported from this peer." : "No services are registered.";
   }
 
+  /** The list counts a sidecar toward its instance. @param {Row} row @returns {Row} */
+  function judged(row) {
+    if (row.failing === 0) return row;
+    const is_covered = verdicts && !row.gone && row.kind !== "connect-proxy";
+    return {...row, ...(is_covered ? verdicts.of(row.name, row.total, row.failing) : unjudged(row.total, row.failing))};
+  }
+
   function show() {
     if (!is_loaded) return;
     const text = wanted.toLowerCase();
-    const all = memory.rows;
+    const all = memory.rows.map(judged);
     const found = by_instance.text === wanted ? by_instance.names : new Set();
     const kept = all.filter(
       row => has_health(row.status, health.value) && (row.words.includes(text) || found.has(row.name)),

@@ -36,7 +36,8 @@ export const shapes = {
       tags: row.Tags || [],
       total: row.InstanceCount,
       failing: row.FailingCount || 0,
-      status: row.FailingCount ? "critical" : row.ChecksWarning ? "warning" : row.InstanceCount ? "passing" : "unknown",
+      // With failing instances, the view takes it from the problem list.
+      status: row.FailingCount || !row.InstanceCount ? "unknown" : row.ChecksWarning ? "warning" : "passing",
       nodes: row.FailingCount ? row.Nodes || [] : [], // one for each instance
       words: searchable([row.Name, ...(row.Tags || [])]),
     })),

@@ -205,10 +205,10 @@ function serves({Node, Service}, instance) {
 /**
  * Requests follow the health of the proxies, which need not reflect that of the instances behind them.
  * @param {Instance[]} proxies Or native instances. @param {Instance[]} own The service's, at least those with problems.
- * @param {boolean} only_passing
+ * @param {boolean} only_passing @param {"warning" | "critical"} severity The service's, for when only some are failing.
  * @returns {{tone: "passing" | "warning" | "critical", text: string, hint?: string}}
  */
-export function health_of(proxies, own, only_passing) {
+export function health_of(proxies, own, only_passing, severity) {
   if (proxies.length === 0) return {tone: "critical", text: "no mesh instances"};
   const count = (/** @type {Instance[]} */ instances, /** @type {string[]} */ states) =>
     instances.filter(each => each.Checks.some(check => states.includes(check.Status))).length;
@@ -218,12 +218,12 @@ export function health_of(proxies, own, only_passing) {
     ? `${total} ${total === 1 ? "proxy" : "proxies"}`
     : instances(total);
   const failing = count(proxies, only_passing ? ["critical", "warning"] : ["critical"]);
-  if (failing > 0) return {tone: "critical", text: `${failing} of ${all} failing`};
+  if (failing > 0) return {tone: failing < total ? severity : "critical", text: `${failing} of ${all} failing`};
   const behind = own.filter(instance => proxies.some(proxy => serves(proxy, instance)));
   const down = count(behind, ["critical"]);
   if (down > 0)
     return {
-      tone: "critical",
+      tone: down < total ? severity : "critical",
       text: `${instances(down)} failing`,
       hint: "No proxy is failing, so requests still go there. A sidecar needs an alias check to follow its service.",
     };

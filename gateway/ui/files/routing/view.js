@@ -1,6 +1,8 @@
 // Where requests for a service go: #/routing/SERVICE.
+import {Verdicts} from "../catalog/verdicts.js";
 import {message_of, part, read} from "../core/api.js";
 import {card, h, link, note, quiet, redraw, status, table, user_text} from "../core/dom.js";
+import {is_down} from "../core/health.js";
 import {datacenter, place} from "../core/route.js";
 import {Canvas} from "../graph/canvas.js";
 import {service_heading, service_tabs} from "../topology/tabs.js";
@@ -18,8 +20,12 @@ const TIMEOUT_MS = 10000;
 const RETRY_MS = 15000;
 const WITH_PROBLEMS = 'Checks.Status == "critical" or Checks.Status == "warning"';
 
-/** The instances that a proxy would use. @param {import("./model.js").Target} target @returns {Promise<Health>} */
-async function read_health({Service, Datacenter, Peer, Subset, External}) {
+/**
+ * The instances that a proxy would use.
+ * @param {import("./model.js").Target} target @param {Verdicts | null} verdicts Null unless it is in this datacenter.
+ * @returns {Promise<Health>}
+ */
+async function read_health({Service, Datacenter, Peer, Subset, External}, verdicts) {
   if (External) return {tone: "unknown", text: "external"};
   /** @param {string} endpoint @param {string | undefined} filter */
   const read_instances = (endpoint, filter) => {
@@ -30,7 +36,13 @@ async function read_health({Service, Datacenter, Peer, Subset, External}) {
   try {
     const found = await read_instances("connect", Subset?.Filter);
     const own = await read_instances("service", WITH_PROBLEMS);
-    const health = health_of(found.body ?? [], own.body ?? [], Boolean(Subset?.OnlyPassing));
+    const listed = verdicts?.listed.get(Service);
+    /** @type {any[]} */
+    const all = found.body ?? [];
+    const live = all.filter(each => !is_down(each.Checks));
+    const are_dead_replaced = verdicts?.is_complete && !listed && live.length > 0;
+    const severity = listed?.Severity === "critical" ? "critical" : "warning";
+    const health = health_of(are_dead_replaced ? live : all, own.body ?? [], Boolean(Subset?.OnlyPassing), severity);
     if (found.filtered && (health.tone === "passing" || !found.body?.length))
       return {tone: "unknown", text: "hidden by ACLs"};
     if (found.stale || found.peer_age) return {tone: "unknown", text: `was: ${health.text}`};
@@ -173,7 +185,7 @@ export function open(here, frame) {
       if (!target || (where === chain?.Datacenter) !== is_local || frame.closed) continue;
       const failure = failures.get(where);
       const is_paused = failure && failure.until > Date.now();
-      const found = is_paused ? failure.health : await read_health(target);
+      const found = is_paused ? failure.health : await read_health(target, is_local && !target.Peer ? verdicts : null);
       if (found.problem && where && !is_local && !is_paused)
         failures.set(where, {until: Date.now() + RETRY_MS, health: found});
       health.set(id, found);
@@ -182,6 +194,7 @@ export function open(here, frame) {
     busy.delete(is_local);
   }
   const check_targets = () => [true, false].forEach(check);
+  const verdicts = new Verdicts(frame, () => check(true));
 
   function rebuild() {
     if (!chain || !resolvers) return;

@@ -9,6 +9,7 @@
  * @property {string} [Health]
  * @property {number} [Instances]
  * @property {number} [Failing]
+ * @property {import("../catalog/verdicts.js").Severity} [Severity] Added by judged(), if some are failing.
  * @property {boolean} [Transparent]
  * @property {boolean} [IntentionsHidden]
  */
@@ -98,6 +99,21 @@ const service_of = (api, is_outdated) => ({
   callers: [],
   upstreams: [],
 });
+
+/**
+ * @param {ApiTopology} topology
+ * @param {(service: ApiService, total: number, failing: number) => import("../catalog/verdicts.js").Verdict} verdict_of
+ * @returns {ApiTopology}
+ */
+export function judged(topology, verdict_of) {
+  const services = topology.Services.map(api => {
+    if (!api.Failing) return api;
+    const {status, total, failing} = verdict_of(api, api.Instances ?? 0, api.Failing);
+    const health = status === "passing" ? status : api.Health;
+    return {...api, Health: health, Severity: status, Instances: total, Failing: failing};
+  });
+  return {...topology, Services: services};
+}
 
 /** Traffic that nothing declares gets an edge of its own. @param {Mesh} mesh @param {Flow[]} flows */
 function add_flows({services, edges}, flows) {

@@ -1,4 +1,5 @@
 // Which services talk to which: #/topology and #/topology/SERVICE.
+import {unjudged, Verdicts} from "../catalog/verdicts.js";
 import {button, card, h, link, note, redraw, user_text} from "../core/dom.js";
 import {place, set_query} from "../core/route.js";
 import {token} from "../core/session.js";
@@ -176,11 +177,20 @@ export function open(here, frame) {
     draw_table();
   }
 
+  const verdicts = new Verdicts(frame, () => update());
+  /** @param {import("./model.js").ApiTopology} topology */
+  function mesh_of(topology) {
+    const judged = model.judged(topology, ({Name, Peer}, total, failing) =>
+      Peer ? unjudged(total, failing) : verdicts.of(Name, total, failing),
+    );
+    return model.mesh_of(judged, traffic.flows, frame.is_outdated);
+  }
+
   frame.watch(
     "internal/ui/topology",
     (topology, meta) => {
       if (!topology) return redraw(summary, note("This agent does not provide the topology."));
-      state = {topology, mesh: model.mesh_of(topology, traffic.flows, frame.is_outdated), meta};
+      state = {topology, mesh: mesh_of(topology), meta};
       draw(false);
     },
     {
@@ -195,7 +205,7 @@ export function open(here, frame) {
   /** @param {boolean} [may_rearrange] If there are new edges. */
   function update(may_rearrange = false) {
     const edges_before = state?.mesh.edges.length;
-    if (state) state.mesh = model.mesh_of(state.topology, traffic.flows, frame.is_outdated);
+    if (state) state.mesh = mesh_of(state.topology);
     draw(may_rearrange && state?.mesh.edges.length !== edges_before);
   }
   frame.on_outdated(update);

@@ -37,7 +37,8 @@ export function health_of(service) {
 
 /** @param {Service} service @returns {Health} */
 function recorded_health({api, severity}) {
-  const {Instances: all = 0, Failing: failing = 0} = api;
+  const {Instances: all = 0, Failing: failing = 0, Severity: judged = "unknown"} = api;
+  const tone = judged === "maintenance" ? "unknown" : judged;
   switch (api.Health) {
     case undefined:
       return {tone: "plain", text: "wildcard"};
@@ -46,9 +47,9 @@ function recorded_health({api, severity}) {
     case "warning":
       return {tone: "warning", text: "warning"};
     case "critical":
-      return {tone: 2 * failing > all ? "critical" : "warning", text: `${failing} of ${all} failing`};
+      return {tone, text: `${failing} of ${all} failing`};
     case "down":
-      return {tone: "critical", text: all === 1 ? "down" : `all ${all} down`};
+      return {tone, text: all === 1 ? "down" : `all ${all} down`};
     case "missing":
       return {tone: severity > 0 ? "critical" : "unknown", text: "no instances"};
     case "external":

@@ -1,0 +1,46 @@
+// Each service's severity, as the problem list gives it.
+import {watch} from "../core/live.js";
+import {problems_path} from "./problems.js";
+
+/** @typedef {"passing" | "warning" | "critical" | "maintenance" | "unknown"} Severity */
+/** @typedef {{status: Severity, total: number, failing: number}} Verdict Its counts leave out replaced instances. */
+
+export class Verdicts {
+  /** @param {import("../core/frame.js").Frame} frame @param {() => void} changed */
+  constructor(frame, changed) {
+    /** @type {Map<string, import("./problems.js").AffectedService>} */
+    this.listed = new Map();
+    this.is_complete = false;
+    let last = "";
+    /** @param {import("./problems.js").ProblemList | null} list */
+    const take = list => {
+      const problems = list?.Problems ?? [];
+      const services = problems.flatMap(each => each.Services ?? []);
+      this.listed = new Map(services.map(each => [each.Name, each]));
+      this.is_complete = list?.Omitted === 0 && !problems.some(each => /^(unchecked|hidden)$/.test(each.Kind));
+      const now = JSON.stringify([services, this.is_complete]);
+      if (now !== last) changed();
+      last = now;
+    };
+    frame.on_close(watch(problems_path, take, {on_error: () => take(null)}));
+  }
+
+  /**
+   * For a service of the selected datacenter that has failing instances in the catalog.
+   * @param {string} name @param {number} total @param {number} failing
+   * @returns {Verdict}
+   */
+  of(name, total, failing) {
+    const healthy = total - failing;
+    const found = this.listed.get(name);
+    if (found) {
+      const expected = Math.max(healthy, Math.min(total, found.Expected ?? total));
+      return {status: found.Severity, total: expected, failing: expected - healthy};
+    }
+    if (!this.is_complete) return unjudged(total, failing);
+    return healthy > 0 ? {status: "passing", total: healthy, failing: 0} : {status: "unknown", total, failing};
+  }
+}
+
+/** For what the list lacks, such as imports. @param {number} total @param {number} failing @returns {Verdict} */
+export const unjudged = (total, failing) => ({status: failing < total ? "warning" : "critical", total, failing});
