@@ -82,7 +82,11 @@ groups:
           summary: "{{ $labels.instance }} has restarted more than twice in 30 minutes."
           runbook_url: deploy/docs/troubleshooting.md#an-agent-is-down-or-cannot-be-scraped
       - alert: TroupeMembersFailed
-        expr: max by (dc, network) (consul_memberlist_node_instances{node_state="dead"}) > 0
+        # Gossip also counts replaced hosts, so the problem list decides wherever there is one.
+        expr: |
+          max by (dc, network) (consul_memberlist_node_instances{node_state="dead"}) > 0
+            unless on (dc) (consul_problems unless on (dc)
+              consul_problems{kind=~"node_down|server_unreachable|redundancy|no_leader",severity!="maintenance"} > 0)
         for: 10m
         labels: { severity: warning }
         annotations:

@@ -164,6 +164,10 @@ tests:
       - { series: 'consul_memberlist_node_instances{job="troupe",dc="dc1",instance="a",network="lan",node_state="left"}', values: "1x90" }
       - { series: 'consul_memberlist_node_instances{job="troupe",dc="dc2",instance="a",network="lan",node_state="dead"}', values: "0x90" }
       - { series: 'consul_memberlist_node_instances{job="troupe",dc="dc2",instance="a",network="lan",node_state="left"}', values: "1x90" }
+      - { series: 'consul_memberlist_node_instances{job="troupe",dc="replaced",instance="a",network="lan",node_state="dead"}', values: "3x90" }
+      - { series: 'consul_problems{job="troupe",dc="replaced",instance="a",kind="node_down",severity="warning"}', values: "0x90" }
+      - { series: 'consul_problems{job="troupe",dc="dc1",instance="a",kind="no_leader",severity="critical"}', values: "0x90" }
+      - { series: 'consul_problems{job="troupe",dc="dc1",instance="a",kind="node_down",severity="warning"}', values: "1x90" }
     alert_rule_test:
       - eval_time: 60m
         alertname: TroupeMembersFailed
