@@ -124,11 +124,16 @@ result<admission> admit_by_join_token(const m::EnrollRequest& asked, const join_
 
 // auto_config.authorization: somebody else signs who a node is.
 result<admission> admit_by_others_token(const m::EnrollRequest& asked) {
-  if (asked.server())
-    return refused("a server can only enroll with a join token signed by this datacenter's CA");
   m::AclAuthMethod method;
   method.set_type("jwt");
   *method.mutable_config() = asked.terms().authorization();
+  auto& keys = *method.mutable_config()->mutable_fields();
+  const auto server_assertion = keys[m::auth::server_assertion_key].string_value();
+  keys.erase(m::auth::server_assertion_key);
+  if (asked.server() && server_assertion.empty())
+    return refused(
+        "a server needs a join token signed by this datacenter's CA, unless the servers set "
+        "auto_config.authorization.static.server_claim_assertions");
   m::AclLogin login;
   login.set_bearer_token(asked.intro_token());
   login.set_now_ns(asked.now_ns());
@@ -140,6 +145,8 @@ result<admission> admit_by_others_token(const m::EnrollRequest& asked) {
     return admission{.use = {}, .to_ask = std::move(found->to_ask)};
   if (!m::auth::assertion_holds(asked.terms().claim_assertions(), asked.node(), found->who))
     return refused("the token's claims do not satisfy auto_config.authorization");
+  if (asked.server() && !m::auth::assertion_holds(server_assertion, asked.node(), found->who))
+    return refused("the token's claims do not satisfy server_claim_assertions");
   return introduced(asked, std::nullopt);
 }
 

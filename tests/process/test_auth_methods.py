@@ -353,6 +353,7 @@ def test_kubernetes_config_retries_and_errors(server, provider, key, closed_port
         ('claim_assertions = "value.node == a"', "must be a list"),
         ('claim_assertions = ["value.zz != a"]', 'no claim to "zz"'),
         ('claim_assertions = ["value.node == ${zonk}"]', "unknown variable"),
+        ('server_claim_assertions = ["value.zz != a"]', 'server_claim_assertions: "value.zz != a" is invalid'),
     ],
 )
 def test_auto_config_is_validated_with_the_configuration(tmp_path, key, setting, cause):

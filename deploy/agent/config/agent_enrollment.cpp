@@ -57,10 +57,13 @@ result<fields> with_lowercase_keys(const fields& from, const std::string& path) 
   return lowered;
 }
 
-// One expression that holds if all assertions do.
-result<std::string> joined_assertions(const google::protobuf::Value& given,
+// One expression that holds if all assertions do. Empty if there are none.
+result<std::string> joined_assertions(const fields& rules, const std::string& key,
                                       const messages::auth::method_config& config) {
-  const std::string path = "authorization.static.claim_assertions";
+  if (!rules.contains(key))
+    return std::string();
+  const auto& given = rules.at(key);
+  const auto path = "authorization.static." + key;
   if (!given.has_list_value() && !given.has_null_value())
     return wrong(path + " must be a list of strings");
   std::string all;
@@ -86,7 +89,7 @@ std::string with_setting_names(std::string error) {
 
 result<void> take_static_authorizer(const fields& rules, enrollment_options& to) {
   for (const auto& rule : rules) {
-    if (rule.first == "claim_assertions")
+    if (rule.first == "claim_assertions" || rule.first == "server_claim_assertions")
       continue;
     const auto* known = std::find_if(names_of_auth_methods.begin(), names_of_auth_methods.end(),
                                      [&](const auto& each) { return each.first == rule.first; });
@@ -98,12 +101,16 @@ result<void> take_static_authorizer(const fields& rules, enrollment_options& to)
   const auto config = messages::auth::decode_new_config("jwt", to.authorization);
   if (!config)
     return wrong("authorization.static: " + with_setting_names(config.error().detail));
-  if (const auto given = rules.find("claim_assertions"); given != rules.end()) {
-    auto assertions = joined_assertions(given->second, *config);
-    if (!assertions)
-      return assertions.error();
-    to.claim_assertions = *std::move(assertions);
-  }
+  auto for_all = joined_assertions(rules, "claim_assertions", *config);
+  if (!for_all)
+    return for_all.error();
+  to.claim_assertions = *std::move(for_all);
+  const auto for_servers = joined_assertions(rules, "server_claim_assertions", *config);
+  if (!for_servers)
+    return for_servers.error();
+  if (!for_servers->empty())
+    (*to.authorization.mutable_fields())[messages::auth::server_assertion_key].set_string_value(
+        *for_servers);
   return {};
 }
 
