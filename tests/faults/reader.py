@@ -90,7 +90,8 @@ class Host:
         self.environment = {name: value for name, value in os.environ.items() if not name.startswith("CONSUL_")}
         self.environment["PATH"] = f"{self.root}/bin:{pathlib.Path(sys.executable).parent}:{os.environ['PATH']}"
         self.network = namespaces.network()
-        switch.connect("p" + address.replace(".", "-"), self.network, address)
+        self.port = "p" + address.replace(".", "-")
+        switch.connect(self.port, self.network, address)
         self.network.run("ip", "route", "add", "10.0.0.0/8", "dev", "eth0")
         self.processes, self.service = [], None
 

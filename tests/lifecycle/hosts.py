@@ -84,11 +84,11 @@ class Host:
     def get(self, path, **more):
         return self.request("GET", path, **more)
 
-    def resolve(self):
-        """The addresses of the service that every host runs."""
+    def resolve(self, name=f"{SERVICE}.service.consul"):
+        """By default, the addresses of the service that every host runs."""
         with self.network.entered():
             client = dns.udp_client(DNS_PORT)
         with client:
             client.settimeout(PROBE_SECONDS)
-            client.send(dns.query(f"{SERVICE}.service.consul", udp_bytes=4096))
+            client.send(dns.query(name, udp_bytes=4096))
             return {record.value for record in dns.parse(client.recv(4096)).answers}

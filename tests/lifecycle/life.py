@@ -20,9 +20,9 @@ class Ended(Exception):
 
 
 class Life:
-    def __init__(self, program, home, rules):
+    def __init__(self, program, home, rules, switch=None):
         self.program, self.home, self.rules = program, home, rules
-        self.switch, self.traffic, self.outcome = namespaces.switch(), Traffic(), Outcome()
+        self.switch, self.traffic, self.outcome = switch or namespaces.switch(), Traffic(), Outcome()
         self.addresses = (f"10.88.0.{number}" for number in itertools.count(1))
         self.hosts, self.isolated = [], ()
         self.event_time = time.monotonic()

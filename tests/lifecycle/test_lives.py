@@ -1,6 +1,5 @@
 import os
 import pathlib
-import shutil
 import tempfile
 
 import pytest
@@ -8,6 +7,7 @@ import pytest
 from lifecycle import verdict
 from lifecycle.fixed import LIVES
 from lifecycle.life import Life
+from lifecycle.logs import keep_logs
 from lifecycle.seeded import SeededLife
 from support.agent import BINARY
 
@@ -15,7 +15,6 @@ FIRST_SEED = int(os.environ.get("LIFECYCLE_SEED", "1"))
 RUNS = int(os.environ.get("LIFECYCLE_RUNS", "3"))
 SEEDED = {f"seed_{seed}": lambda life, seed=seed: SeededLife(seed, life).run() for seed in range(FIRST_SEED, FIRST_SEED + RUNS)}
 ALL = SEEDED | LIVES
-LOG_LINES = 15
 
 pytestmark = pytest.mark.safety
 
@@ -24,14 +23,6 @@ pytestmark = pytest.mark.safety
 def home(scratch):
     with tempfile.TemporaryDirectory(dir=scratch) as folder:
         yield pathlib.Path(folder)
-
-
-def keep_logs(name, home):
-    kept = pathlib.Path(tempfile.mkdtemp(prefix=f"lifecycle-{name}-", dir=os.environ.get("LIFECYCLE_LOGS")))
-    for log in sorted(home.glob("*/log")):
-        shutil.copy(log, kept / f"{log.parent.name}.log")
-        print(f"-- {log.parent.name}", *log.read_text(errors="replace").splitlines()[-LOG_LINES:], sep="\n")
-    print(f"The whole logs are in {kept}")
 
 
 def judge(name, home, consul):

@@ -62,8 +62,8 @@ class signing_key:
 class identity_provider(outside):
     """`responses[path]` is a list of (status, headers, body); the last one repeats."""
 
-    def __init__(self, folder):
-        super().__init__(folder)
+    def __init__(self, folder, address="127.0.0.1"):
+        super().__init__(folder, address)
         self.responses, self.paths = {}, []
         self.ca = self.certificate.read_text()
         provider = self

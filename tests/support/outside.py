@@ -11,11 +11,11 @@ import threading
 class outside:
     """An HTTPS server that answers with what stands in `answers`, by method and path."""
 
-    def __init__(self, folder):
+    def __init__(self, folder, address="127.0.0.1"):
         self.certificate, key = folder / "outside.pem", folder / "outside-key.pem"
         self.answers, self.asked = {}, []
         command = ["openssl", "req", "-x509", "-newkey", "rsa:2048", "-nodes", "-days", "2", "-subj", "/CN=outside"]
-        command += ["-addext", "subjectAltName=IP:127.0.0.1", "-keyout", key, "-out", self.certificate]
+        command += ["-addext", f"subjectAltName=IP:{address}", "-keyout", key, "-out", self.certificate]
         subprocess.run(command, check=True, capture_output=True)
         told = self
 
@@ -35,11 +35,11 @@ class outside:
             def log_message(self, *_):
                 pass
 
-        self.server = http.server.ThreadingHTTPServer(("127.0.0.1", 0), handler)
+        self.server = http.server.ThreadingHTTPServer((address, 0), handler)
         context = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
         context.load_cert_chain(self.certificate, key)
         self.server.socket = context.wrap_socket(self.server.socket, server_side=True)
-        self.url = f"https://127.0.0.1:{self.server.server_port}"
+        self.url = f"https://{address}:{self.server.server_port}"
         threading.Thread(target=self.server.serve_forever, daemon=True).start()
 
     def close(self):
