@@ -45,6 +45,11 @@ class Instance(Host):
         """Writes a block of the guide to the file that its first line names."""
         (self.machine.config / re.match(r"# /etc/troupe/(\S+)", block)[1]).write_text(block)
 
+    def type(self, block: str) -> None:
+        """Runs commands with the management token."""
+        self.machine.environment["CONSUL_HTTP_TOKEN"] = self.reader.values["MANAGEMENT_TOKEN"]
+        self.reader.type(block, self.address)
+
     def run_template(self) -> None:
         [script] = guide_blocks("Start the agent")
         try:

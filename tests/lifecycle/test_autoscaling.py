@@ -135,9 +135,7 @@ def replace_with_a_leave(datacenters):
     launch(datacenters, servers=1, clients=1)
     [launch_hook] = guide_blocks("Replace hosts")
     for each in datacenters:
-        new = each.members(server=True)[-1]
-        new.machine.environment["CONSUL_HTTP_TOKEN"] = each.reader.values["MANAGEMENT_TOKEN"]
-        each.reader.type(launch_hook, new.address)
+        each.members(server=True)[-1].type(launch_hook)
     leaving = [(each, host) for each in datacenters for host in oldest(each)]
     for each, host in leaving:
         each.status.stop(host)
@@ -171,6 +169,8 @@ def test_every_host_is_replaced_three_times(datacenters):
             assert_replicates(dc1, dc2, f"generation-{generation}")
         faults = [f"{each.name}: {fault}" for each in datacenters for fault in (*each.outcome.faults, *sorted(each.status.breaches))]
         assert not faults, "\n".join(faults)
+        for each in datacenters:
+            each.running()[-1].type("troupe status  # => OK: no problems")
     except Exception:
         keep_logs("autoscaling", dc1.home)
         raise
