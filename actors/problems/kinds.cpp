@@ -117,6 +117,12 @@ constexpr kind kinds[] = {
      "Find the heaviest callers. See troubleshooting.md#requests-get-429-or-503."},
     {"certificate", agent, "TLS connections fail after it expires",
      "Renew it. See recovery.md#expired-certificates."},
+    {"enrollment", agent_log, "Those hosts do not start",
+     "Give them a token from `troupe secure token`, also in their launch template. See "
+     "tls.md#refused-enrollments."},
+    {"join_token", agent_log, "New hosts cannot enroll with it once it has expired or is used up",
+     "Put a token from `troupe secure token` in its place, then run `troupe secure revoke` with "
+     "the old one. See tls.md#refused-enrollments."},
     {"proxy_stale", agent, "Changes to intentions and endpoints do not reach it",
      "Run `troupe troubleshoot proxy -proxy-id{}` on the node.", 5s},
     {"proxy_rejected", agent, "It keeps its previous configuration, if it has one",
@@ -200,6 +206,12 @@ constexpr std::pair<std::string_view, std::string_view> remedies[] = {
     {"dns_token",
      "Run `troupe secure dns` once for all enrolled agents, or correct acl.tokens.dns on this one. "
      "See production.md#let-dns-find-services."},
+    {"enrollment_jwt",
+     "Compare the hosts' JWT with auto_config.authorization on the servers. See "
+     "tls.md#refused-enrollments."},
+    {"enrollment_without_token",
+     "Give the hosts a join token, or for auto_encrypt an agent token with node:write. See "
+     "tls.md#refused-enrollments."},
     {"external_node",
      "Set the metadata external-node on the nodes that the leader's log names, or register their "
      "checks without a Definition. See services.md#when-external-checks-do-not-run."},

@@ -11,6 +11,7 @@
 #include <caf/typed_event_based_actor.hpp>
 #include <fmt/format.h>
 
+#include "actors/gossip_member/interface.hpp"
 #include "actors/problems/agent_reports.hpp"
 #include "actors/problems/announcer.hpp"
 #include "actors/problems/cluster_rules.hpp"
@@ -23,7 +24,6 @@
 #include "actors/runtime/outside.hpp"
 #include "actors/runtime/own_request.hpp"
 #include "actors/runtime/spawn_metered.hpp"
-#include "messages/cluster/server_tags.hpp"
 #include "messages/failure_text.hpp"
 
 namespace troupe::actors::problems {
@@ -34,7 +34,8 @@ constexpr auto tick_interval = 1s;
 constexpr auto poll_interval = 2s;
 constexpr auto clock_skew_max = 1min;
 constexpr auto slow_poll_interval = 3s;
-constexpr auto interval_per_edge = 20ms;  // bounds the share of a core in a large mesh
+constexpr auto interval_per_edge = 20ms;          // bounds the share of a core in a large mesh
+constexpr auto interval_per_agent_problem = 5ms;  // likewise: each response to a server has all
 
 class monitor_state {
  public:
@@ -177,7 +178,9 @@ class monitor_state {
       cluster_.set(source, agents_, now());
     };
     // A fault that all agents have must not flood the leader.
-    poll<m::Problems>(source, is_server() ? tick_interval : interval / 10, needs_.router,
+    const auto server_interval = std::max<std::chrono::milliseconds>(
+        tick_interval, std::ssize(agents_) * interval_per_agent_problem);
+    poll<m::Problems>(source, is_server() ? server_interval : interval / 10, needs_.router,
                       as_this_node(std::move(report)), then);
   }
 
@@ -269,21 +272,23 @@ class monitor_state {
   }
 
   void poll_members() {
-    poll<m::Members>("members", report_interval(needs_.pool_members()) / 4, needs_.pool,
-                     as_this_node<m::MembersQuery>(), [this](const auto& members) {
-                       if (members)
-                         on_members(*members);
+    poll<m::Members>("servers", report_interval(0) / 4, needs_.pool, pool_servers_query{},
+                     [this](const auto& servers) {
+                       if (servers)
+                         on_servers(*servers);
                      });
+    if (reports_)
+      poll<m::Members>("members", report_interval(needs_.pool_members()) / 4, needs_.pool,
+                       as_this_node<m::MembersQuery>(), [this](const auto& members) {
+                         if (members && reports_)
+                           reports_->review(*members, now().steady);
+                       });
   }
 
-  void on_members(const m::Members& members) {
-    if (reports_)
-      reports_->review(members, now().steady);
+  void on_servers(const m::Members& servers) {
     departed_servers_.clear();
     knows_live_server_ = false;
-    for (const auto& each : members.members()) {
-      if (m::tag_of(each, "role") != "consul")
-        continue;
+    for (const auto& each : servers.members()) {
       if (each.status() == m::Member::ALIVE)
         knows_live_server_ = true;
       else

@@ -13,14 +13,41 @@
 namespace troupe::actors {
 
 // Each has a row in actors/problems/kinds.cpp.
-inline constexpr std::string_view condition_kinds[] = {
-    "audit_log",        "certificate",   "clock_skew",       "cluster_conflict", "cluster_refused",
-    "cluster_replaced", "damaged_data",  "disk_full",        "disk_low",         "disk_write",
-    "diverged_servers", "dns",           "external_checker", "file_descriptors", "gossip",
-    "incomplete_logs",  "node_conflict", "proxy_rejected",   "proxy_stale",      "raft_rejected",
-    "raft_snapshot",    "registration",  "reload",           "rollback",         "rpc",
-    "service_lost",     "shedding",      "slow_disk",        "state_behind",     "state_diverged",
-    "superseded",       "task",          "upstream"};
+inline constexpr std::string_view condition_kinds[] = {"audit_log",
+                                                       "certificate",
+                                                       "clock_skew",
+                                                       "cluster_conflict",
+                                                       "cluster_refused",
+                                                       "cluster_replaced",
+                                                       "damaged_data",
+                                                       "disk_full",
+                                                       "disk_low",
+                                                       "disk_write",
+                                                       "diverged_servers",
+                                                       "dns",
+                                                       "enrollment",
+                                                       "external_checker",
+                                                       "file_descriptors",
+                                                       "gossip",
+                                                       "incomplete_logs",
+                                                       "join_token",
+                                                       "node_conflict",
+                                                       "proxy_rejected",
+                                                       "proxy_stale",
+                                                       "raft_rejected",
+                                                       "raft_snapshot",
+                                                       "registration",
+                                                       "reload",
+                                                       "rollback",
+                                                       "rpc",
+                                                       "service_lost",
+                                                       "shedding",
+                                                       "slow_disk",
+                                                       "state_behind",
+                                                       "state_diverged",
+                                                       "superseded",
+                                                       "task",
+                                                       "upstream"};
 
 // Any other name does not compile.
 struct condition_kind {

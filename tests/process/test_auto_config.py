@@ -56,6 +56,15 @@ def test_a_server_must_satisfy_both_lists_of_assertions(platform):
     logs(cloud.launch("misnamed", server=True, group="servers", sub="other"), "do not satisfy auto_config.authorization")
 
 
+def test_a_server_verifies_the_servers_name_before_it_sends_its_jwt(platform, tmp_path):
+    cloud = platform(**SERVERS)
+    cloud.issue("s", group="servers")
+    (tmp_path / "s").mkdir()
+    auto_config = {"enabled": True, "intro_token_file": str(tmp_path / "s.jwt"), "server_addresses": [cloud.datacenter.address]}
+    settings = {"server": True, "datacenter": "dc9", "tls": {"internal_rpc": {"ca_file": str(tmp_path / "ca.pem")}}}
+    logs(cloud.datacenter.start("s", own_address(), wait=False, auto_config=auto_config, **settings), "x509: hostname mismatch")
+
+
 def test_hosts_enroll_with_the_first_root_after_a_rotation(platform):
     cloud = platform(**SERVERS)
     cloud.datacenter.rotate(384)

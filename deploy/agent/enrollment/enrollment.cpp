@@ -169,7 +169,8 @@ result<net::stream_maker> stream_of(const agent_config& config, const introducti
   auto context = net::tls_context::make(settings, net::tls_side::dials);
   if (!context)
     return context.error();
-  const bool checks_name = by.said || config.resolved_tls.checks_server_names;
+  // Otherwise any holder of a certificate from that CA could obtain a server's JWT.
+  const bool checks_name = by.said || config.server || config.resolved_tls.checks_server_names;
   const auto datacenter = !by.said              ? config.datacenter
                           : by.said->federation ? by.said->federation->primary
                                                 : by.said->datacenter;
