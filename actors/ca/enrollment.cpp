@@ -124,16 +124,14 @@ result<admission> admit_by_join_token(const m::EnrollRequest& asked, const join_
 
 // auto_config.authorization: somebody else signs who a node is.
 result<admission> admit_by_others_token(const m::EnrollRequest& asked) {
-  m::AclAuthMethod method;
-  method.set_type("jwt");
-  *method.mutable_config() = asked.terms().authorization();
-  auto& keys = *method.mutable_config()->mutable_fields();
-  const auto server_assertion = keys[m::auth::server_assertion_key].string_value();
-  keys.erase(m::auth::server_assertion_key);
+  const auto& server_assertion = asked.terms().server_claim_assertions();
   if (asked.server() && server_assertion.empty())
     return refused(
         "a server needs a join token signed by this datacenter's CA, unless the servers set "
         "auto_config.authorization.static.server_claim_assertions");
+  m::AclAuthMethod method;
+  method.set_type("jwt");
+  *method.mutable_config() = asked.terms().authorization();
   m::AclLogin login;
   login.set_bearer_token(asked.intro_token());
   login.set_now_ns(asked.now_ns());

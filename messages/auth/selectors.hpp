@@ -19,8 +19,4 @@ result<void> check_assertion(std::string_view assertion, const method_config& co
 bool assertion_holds(std::string_view assertion, const std::string& node,
                      const AclIdentity& identity);
 
-// The key in EnrollmentTerms.authorization, besides those of an auth method, for the assertion that
-// a server's JWT must also satisfy. Without it, no JWT enrolls a server.
-inline constexpr const char* server_assertion_key = "ServerClaimAssertions";
-
 }  // namespace troupe::messages::auth

@@ -105,12 +105,10 @@ result<void> take_static_authorizer(const fields& rules, enrollment_options& to)
   if (!for_all)
     return for_all.error();
   to.claim_assertions = *std::move(for_all);
-  const auto for_servers = joined_assertions(rules, "server_claim_assertions", *config);
+  auto for_servers = joined_assertions(rules, "server_claim_assertions", *config);
   if (!for_servers)
     return for_servers.error();
-  if (!for_servers->empty())
-    (*to.authorization.mutable_fields())[messages::auth::server_assertion_key].set_string_value(
-        *for_servers);
+  to.server_claim_assertions = *std::move(for_servers);
   return {};
 }
 

@@ -26,6 +26,7 @@ struct enrollment_options {
   bool anybody = false;                    // client agents without a token
   google::protobuf::Struct authorization;  // as an auth method of the type jwt has it; empty: none
   std::string claim_assertions;            // a filter on what such a token says
+  std::string server_claim_assertions;     // for servers too; empty: no such token enrolls one
 
   bool gives_certificates() const { return wanted || anybody || !authorization.fields().empty(); }
 };

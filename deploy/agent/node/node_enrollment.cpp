@@ -213,6 +213,7 @@ m::EnrollmentTerms node_security::enrollment_terms() const {
   if (!config.enrollment.authorization.fields().empty())
     *terms.mutable_authorization() = config.enrollment.authorization;
   terms.set_claim_assertions(config.enrollment.claim_assertions);
+  terms.set_server_claim_assertions(config.enrollment.server_claim_assertions);
   const credential_files files(data.directory->path());
   const auto gossip_key = gossip_pools::present_key(config, data.directory->path());
   terms.set_configuration(
