@@ -129,7 +129,7 @@ class fleet_run {
     const bool recovered = change() && change() && change() &&
                            (options_.is_real || (kill_leader() && change() && restart_killed() &&
                                                  reconnect_all() && change())) &&
-                           churn() && reboot_all() && restart_servers();
+                           churn() && restart_servers() && reboot_all();
     report_servers("at the end");
     return recovered;
   }
@@ -143,6 +143,7 @@ class fleet_run {
     int dials = 0;
     int failed_dials = 0;
     int ping_timeouts = 0;
+    int cut_short = 0;
     int shed = 0;
     int failed = 0;
     int refutations = 0;
@@ -157,6 +158,7 @@ class fleet_run {
       now.dials += counts.dials;
       now.failed_dials += counts.failed_dials;
       now.ping_timeouts += counts.ping_timeouts;
+      now.cut_short += counts.cut_short;
     }
     now.shed = all_.shed;
     now.failed = all_.failed;
@@ -183,6 +185,9 @@ class fleet_run {
                   now.shed - before.shed, now.refutations - before.refutations);
     std::printf("failed requests %d, elections %d\n", now.failed - before.failed,
                 static_cast<int>(term - std::exchange(term_, term)));
+    if (now.cut_short > before.cut_short)
+      std::printf("  %d connections were closed early or not made: raise `ulimit -Hn` to %d\n",
+                  now.cut_short - before.cut_short, 4 * all_.size.agents);
     if (!is_done)
       all_.run_and_wait([this] {
         std::printf("  %d agents registered, %d watches unconfirmed; last failure: %s\n",
@@ -450,8 +455,8 @@ constexpr const char* fleet_help =
     "Three servers with mTLS, encrypted gossip and ACLs, and AGENTS (10000) simulated client "
     "agents.\n"
     "Each registers INSTANCES (17) and watches WATCHES (3) services, one of which all watch.\n"
-    "Measures memory, a health change, a leader kill, a reconnect of all agents, churn, a rolling\n"
-    "reboot and a restart of all servers. POOL (AGENTS) is the pool size that sets their pings\n"
+    "Measures memory, a health change, a leader kill, a reconnect of all agents, churn, a restart\n"
+    "of all servers and a rolling reboot. POOL (AGENTS) is the pool size that sets their pings\n"
     "and timeouts. Needs two file descriptors per agent. Exits with 1 if DNS is wrong about a\n"
     "host, or a wait takes more than 300 s.\n\n"
     "  --real       AGENTS (150) are processes of AGENT; no leader kill and no reconnect\n"

@@ -5,6 +5,7 @@
 
 #include <boost/asio/io_context.hpp>
 #include <boost/asio/post.hpp>
+#include <sys/resource.h>
 
 #include "actors/rpc/transport/link_failure.hpp"
 
@@ -34,11 +35,23 @@ struct dial_gate {
 };
 dial_gate gate;
 
+// After an outage every agent connects to all servers, which can exceed this process's limit.
+int sockets_in_use = 0;
+
+bool sockets_exceed(double share_of_limit) {
+  static const double limit = [] {
+    rlimit files{};
+    getrlimit(RLIMIT_NOFILE, &files);
+    return static_cast<double>(files.rlim_cur);
+  }();
+  return sockets_in_use > share_of_limit * limit;
+}
+
 }  // namespace
 
 server_link::server_link(boost::asio::io_context& io, link::dial_plan plan, link::link_core core,
                          link_counts& counts)
-    : io_(io), plan_(std::move(plan)), core_(core), counts_(counts), timer_(io) {}
+    : io_(io), plan_(std::move(plan)), core_(core), new_core_(core), counts_(counts), timer_(io) {}
 
 void server_link::request(const google::protobuf::Message& content, response_handler done) {
   if (!core_.want(now()))
@@ -88,7 +101,17 @@ void server_link::dial() {
 void server_link::connect() {
   resume_clock();
   arm_timer();
+  if (sockets_exceed(0.97)) {
+    ++counts_.cut_short;
+    return boost::asio::post(io_, [this, attempt = attempt_] {
+      bool is_inside = true;
+      gate.leave(is_inside);
+      if (attempt == attempt_)
+        drop();
+    });
+  }
   ++counts_.dials;
+  sockets_in_use += std::exchange(has_socket_, true) ? 0 : 1;
   const auto is_inside = std::make_shared<bool>(true);
   auto plan = plan_;
   plan.time = core_.dial_timeout();
@@ -136,6 +159,7 @@ void server_link::on_frame(const messages::LinkFrame& frame) {
 void server_link::fail_requests() {
   const auto why = channel_ ? errc::maybe_done : errc::not_sent;
   counts_.connections -= channel_ ? 1 : 0;
+  sockets_in_use -= std::exchange(has_socket_, false) ? 1 : 0;
   ++attempt_;
   resume_clock();
   channel_.reset();
@@ -159,6 +183,11 @@ void server_link::flush_soon() {
 
 void server_link::carry_out() {
   using reason = link::link_output::reason;
+  if (channel_ && open_.empty() && sockets_exceed(0.87)) {
+    ++counts_.cut_short;
+    fail_requests();
+    core_ = new_core_;
+  }
   const auto output = core_.take_output();
   counts_.failed_dials += output.hang_up == reason::timed_out ? 1 : 0;
   counts_.ping_timeouts += output.hang_up == reason::missed_pings ? 1 : 0;

@@ -24,6 +24,7 @@ struct link_counts {
   std::atomic<int> dials{0};
   std::atomic<int> failed_dials{0};
   std::atomic<int> ping_timeouts{0};
+  std::atomic<int> cut_short{0};      // closed early or not dialled, for lack of file descriptors
   std::atomic<std::size_t> bytes{0};  // of frames, in both directions
 };
 
@@ -56,6 +57,7 @@ class server_link {
   boost::asio::io_context& io_;
   actors::link::dial_plan plan_;
   actors::link::link_core core_;
+  actors::link::link_core new_core_;
   link_counts& counts_;
   boost::asio::steady_timer timer_;
   actors::link::time_point timer_due_ = actors::link::time_point::max();
@@ -63,6 +65,7 @@ class server_link {
   messages::LinkFrame unsent_;
   bool is_flush_due_ = false;
   bool is_closed_ = false;
+  bool has_socket_ = false;
   std::map<std::uint64_t, response_handler> open_;  // by ticket
   std::uint64_t last_ticket_ = 0;
   std::uint64_t attempt_ = 0;

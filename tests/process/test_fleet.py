@@ -20,7 +20,7 @@ def run(folder, *command):
 def assert_dns_followed_the_hosts(report, agents):
     times = re.findall(r"^  (\w+) to DNS, (\d+) hosts", report, re.M)
     churn, reboot = [("death", "1"), ("leave", "1"), ("start", "2")], [("leave", str(agents)), ("start", str(agents))]
-    assert times == [*churn, *reboot, ("leave", "1"), ("start", "1")], report
+    assert times == [*churn, ("leave", "1"), ("start", "1"), *reboot], report
     assert report.count("DNS is wrong about 0 hosts") == 3
     assert int(re.search(r"^all servers restarted.* elections (\d+)", report, re.M)[1]) >= 1
     assert "and 0 were removed" in report
