@@ -40,9 +40,6 @@ enrollment::enrollment(router_state& router, caf::strong_actor_ptr keep, m::Enro
 void enrollment::start(state_reader_actor reader, outside_asker ask_outside) {
   reader_ = std::move(reader);
   ask_outside_ = std::move(ask_outside);
-  running_datacenter_ = running_datacenter_of(request_, router_.needs().others);
-  if (!running_datacenter_.empty())
-    request_.clear_request();  // so the token is only verified
   look();
 }
 
@@ -55,14 +52,13 @@ void enrollment::look() {
 void enrollment::on_found(m::Enrolled& found) {
   if (found.refused_with() != 0)
     return deny({static_cast<errc>(found.refused_with()), found.why()});
+  if (const auto running = running_datacenter_of(request_, router_.needs().others);
+      !running.empty())
+    return deny({errc::forbidden, "this token would create a second cluster, because " + running +
+                                      " has a running server: run `troupe secure token -server` "
+                                      "there, and use the command that it prints"});
   if (found.has_use())
     return write_use(std::move(found));
-  if (!running_datacenter_.empty())
-    return refuse(
-        to_caf({errc::forbidden, "this token would create a second cluster, because " +
-                                     running_datacenter_ +
-                                     " has a running server: run `troupe secure token "
-                                     "-server` there, and use the command that it prints"}));
   if (!found.has_to_ask()) {
     promise_.deliver(std::move(found));
     return;

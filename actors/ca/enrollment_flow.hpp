@@ -4,7 +4,6 @@
 #pragma once
 
 #include <memory>
-#include <string>
 
 #include <caf/typed_response_promise.hpp>
 
@@ -39,7 +38,6 @@ class enrollment : public std::enable_shared_from_this<enrollment> {
   promise promise_;
   state_reader_actor reader_;
   outside_asker ask_outside_;
-  std::string running_datacenter_;  // that the token would create a second time
 };
 
 }  // namespace troupe::actors::router

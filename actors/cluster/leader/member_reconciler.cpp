@@ -72,13 +72,13 @@ void member_reconciler::take_member(const Member& member, bool is_reaped) {
   if (!former.empty())
     names_.remove(former.mapped());
   if (work_) {
-    work_->enqueue(member.name());
+    work_->mark_changed(member.name());
     if (heard_.is_present(member.name()))
       work_->paused_until.erase(member.name());
     // Which of its names a node has in the catalog depends on all of them.
     for (const auto* version : {former.empty() ? &member : &former.mapped(), &member}) {
       for (const auto& name : names_.other_names(*version))
-        work_->enqueue(name);
+        work_->mark_changed(name);
     }
   }
   if (!is_reaped) {
@@ -90,7 +90,7 @@ void member_reconciler::take_member(const Member& member, bool is_reaped) {
 void member_reconciler::set_self(messages::Node self) {
   self_ = std::move(self);
   if (work_)
-    work_->enqueue(self_.node());
+    work_->mark_changed(self_.node());
 }
 
 void member_reconciler::begin_round(const messages::HealthChecks& serf_health) {
@@ -105,7 +105,7 @@ void member_reconciler::begin_round(const messages::HealthChecks& serf_health) {
     if (name != self_.node())  // it goes first
       todo.round.push_back(name);
   }
-  todo.enqueue(self_.node());
+  todo.mark_changed(self_.node());
 }
 
 member_reconciler::time_point member_reconciler::next_due() const {
@@ -176,17 +176,17 @@ void member_reconciler::on_outcome(const std::string& name, bool succeeded) {
   else
     work_->failing.insert(name);
   if (const auto ended = work_->in_flight.extract(name); !ended.empty() && ended.mapped())
-    work_->enqueue(name);
+    work_->mark_changed(name);
 }
 
 void member_reconciler::retry_failures() {
   if (!work_)
     return;
   for (const auto& name : work_->failing)
-    work_->enqueue(name);
+    work_->mark_changed(name);
 }
 
-void member_reconciler::work::enqueue(const std::string& name) {
+void member_reconciler::work::mark_changed(const std::string& name) {
   if (queued.insert(name).second)
     changed.push_back(name);
 }
@@ -221,7 +221,7 @@ void member_reconciler::work::end_pauses(time_point now) {
     const auto paused = paused_until.find(pause_ends.front().second);
     if (paused == paused_until.end() || paused->second > now)
       continue;
-    enqueue(paused->first);
+    mark_changed(paused->first);
     paused_until.erase(paused);
   }
 }

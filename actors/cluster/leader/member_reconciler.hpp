@@ -76,7 +76,7 @@ class member_reconciler {
     std::unordered_map<std::string, time_point> paused_until;
     std::deque<std::pair<time_point, std::string>> pause_ends;  // earliest first
 
-    void enqueue(const std::string& name);
+    void mark_changed(const std::string& name);
     bool has_next() const;
     std::string pop();
     bool begin_removal(const std::string& name, time_point pause_end);
