@@ -118,6 +118,28 @@ void add_backup(const m::DatacenterStatus& status, problem_set& found) {
 
 }  // namespace
 
+void departed_servers::set(const std::set<std::string>& names) {
+  std::erase_if(is_replaced_, [&](const auto& each) { return !names.contains(each.first); });
+  for (const auto& name : names)
+    is_replaced_.try_emplace(name, false);
+}
+
+std::vector<std::string> departed_servers::unreplaced(const m::DatacenterStatus& status,
+                                                      std::size_t expected_voters) {
+  const auto& servers = status.servers();
+  const auto voters = static_cast<std::size_t>(
+      std::ranges::count_if(servers, [](const auto& each) { return each.voter(); }));
+  const bool is_complete = voters % 2 == 1 && voters >= expected_voters;
+  std::vector<std::string> names;
+  for (auto& [name, is_replaced] : is_replaced_) {
+    const auto is_it = [&name](const auto& each) { return each.node() == name; };
+    is_replaced = (is_replaced || is_complete) && std::ranges::none_of(servers, is_it);
+    if (!is_replaced)
+      names.push_back(name);
+  }
+  return names;
+}
+
 problem_set server_problems(const m::DatacenterStatus& status, const std::string& own_node,
                             std::size_t expected_voters, std::vector<std::string> departed,
                             bool has_lost_voters) {

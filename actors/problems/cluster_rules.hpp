@@ -2,7 +2,10 @@
 #pragma once
 
 #include <cstddef>
+#include <map>
+#include <set>
 #include <string>
+#include <vector>
 
 #include "actors/problems/kinds.hpp"
 #include "messages/ca/connect.pb.h"
@@ -15,8 +18,20 @@
 
 namespace troupe::actors::problems {
 
+// The servers that have failed or left in gossip, which lists them for days.
+class departed_servers {
+ public:
+  void set(const std::set<std::string>& names);
+  // One is replaced, for good, once the cluster is complete without it.
+  std::vector<std::string> unreplaced(const m::DatacenterStatus& status,
+                                      std::size_t expected_voters);
+
+ private:
+  std::map<std::string, bool> is_replaced_;  // by name
+};
+
 // Unreachable servers, lost redundancy, mixed versions and backups, as seen from `own_node`.
-// `departed` names the servers that have failed or left in gossip. `has_lost_voters`: a quorum
+// `departed` names the unreplaced ones that have failed or left. `has_lost_voters`: a quorum
 // recovery has left only one.
 problem_set server_problems(const m::DatacenterStatus& status, const std::string& own_node,
                             std::size_t expected_voters, std::vector<std::string> departed = {},

@@ -50,8 +50,8 @@ constexpr kind kinds[] = {
     {"upgrade", operators, "Some features of the new version are unavailable",
      "Run `troupe operator upgrade status`, upgrade the remaining servers, then finalize."},
     {"node_down", catalog, no_instances,
-     "Start the agent, or open its gossip port. If it is gone for good, run `troupe "
-     "force-leave{}`."},
+     "Start the agent, or open its gossip port. If it is gone for good, start a replacement or run "
+     "`troupe force-leave{}`."},
     {"node_unresponsive", catalog, no_instances,
      "Check the node's load and network. See services.md#unresponsive-nodes."},
     {"node_check", catalog, no_instances, "Fix what the check's output reports."},

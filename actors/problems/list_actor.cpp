@@ -61,9 +61,8 @@ class list_state {
 
   explicit list_state(pointer self) : self_(self) {}
 
-  problem_list_actor::behavior_type start(monitor_needs needs, shared_marks marks) {
+  problem_list_actor::behavior_type start(monitor_needs needs) {
     needs_ = std::move(needs);
-    marks_ = std::move(marks);
     // All from the monitor.
     return {
         [this](m::Problems& found) {
@@ -142,7 +141,8 @@ class list_state {
       const auto version = check_reader::version(txn);
       if (version != version_ || now >= checks_.valid_until) {
         checks_ = reader_.read(txn, now);
-        marks_->store(std::make_shared<const m::ReplacementMarks>(reader_.replaced().marks()));
+        needs_.marks->store(
+            std::make_shared<const m::ReplacementMarks>(reader_.replaced().marks()));
         is_changed_ = true;
       }
       if (std::exchange(has_new_reports_, false) || is_changed_) {
@@ -220,7 +220,6 @@ class list_state {
   lost_services lost_;
   bool has_new_reports_ = false;  // since lost_ was updated
   check_reader reader_;
-  shared_marks marks_;
   bool has_merged_marks_ = false;
   failing_checks checks_;
   std::optional<std::uint64_t> version_;  // of checks_; unset: they could not be read
@@ -260,12 +259,11 @@ may_read read_access_of(caller_ptr who) {
   };
 }
 
-problem_list_actor spawn_problem_list(caf::actor_system& system, monitor_needs needs,
-                                      shared_marks marks) {
-  return spawn_metered<caf::detached>(system, [needs = std::move(needs), marks = std::move(marks)](
-                                                  list_state::pointer self) mutable {
-    return self->state.start(std::move(needs), std::move(marks));
-  });
+problem_list_actor spawn_problem_list(caf::actor_system& system, monitor_needs needs) {
+  return spawn_metered<caf::detached>(system,
+                                      [needs = std::move(needs)](list_state::pointer self) mutable {
+                                        return self->state.start(std::move(needs));
+                                      });
 }
 
 }  // namespace troupe::actors::problems

@@ -19,10 +19,6 @@ using problem_list_actor =
     caf::typed_actor<caf::reacts_to<m::Problems>, caf::reacts_to<m::ProblemTick>,
                      caf::replies_to<m::ProblemsQuery>::with<m::ProblemList>>;
 
-// The list actor stores its own here, and merges those that arrive with the monitor's problems.
-using shared_marks = std::shared_ptr<latest<m::ReplacementMarks>>;
-
-problem_list_actor spawn_problem_list(caf::actor_system& system, monitor_needs needs,
-                                      shared_marks marks);
+problem_list_actor spawn_problem_list(caf::actor_system& system, monitor_needs needs);
 
 }  // namespace troupe::actors::problems

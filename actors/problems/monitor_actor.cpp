@@ -47,8 +47,9 @@ class monitor_state {
   problem_monitor_actor::behavior_type start(monitor_needs needs) {
     needs_ = std::move(needs);
     if (is_server()) {
-      list_ = spawn_problem_list(self_->system(), needs_, own_marks_);
+      list_ = spawn_problem_list(self_->system(), needs_);
       self_->link_to(list_);
+      merge_marks(*needs_.marks->load());
     }
     on_tick();
     return {
@@ -154,7 +155,7 @@ class monitor_state {
     if (!is_server() && content == reported_ && now().steady < reported_at_ + interval)
       return;
     if (is_server())
-      *report.mutable_replaced() = marks_ahead(*own_marks_->load(), leader_marks_);
+      *report.mutable_replaced() = marks_ahead(*needs_.marks->load(), leader_marks_);
     const auto then = [this, source, content,
                        sent = now().wall](const m::result<m::Problems>& all) {
       is_reported_ = all.has_value();
@@ -171,7 +172,7 @@ class monitor_state {
       compare_clocks(sent, unix_time(all->now()));
       if (all->has_replaced())
         leader_marks_ = all->replaced();
-      if (is_server() && leader_marks_.version() != own_marks_->load()->version())
+      if (is_server() && leader_marks_.version() != needs_.marks->load()->version())
         merge_marks(leader_marks_);
       agents_.assign(all->problems().begin(), all->problems().end());
       std::erase_if(agents_, [&](const auto& each) { return each.node() == needs_.node; });
@@ -205,7 +206,7 @@ class monitor_state {
       for (auto& each : reports_->all())
         *all.add_problems() = std::move(each);
       merge_marks(report.replaced());
-      if (const auto own = own_marks_->load(); own->version() != report.replaced().version())
+      if (const auto own = needs_.marks->load(); own->version() != report.replaced().version())
         *all.mutable_replaced() = *own;
     }
     return all;
@@ -240,7 +241,8 @@ class monitor_state {
   void poll_cluster() {
     check<m::DatacenterStatus>(
         "the servers", poll_interval, m::DatacenterStatusQuery{}, [this](const auto& status) {
-          return server_problems(status, needs_.node, needs_.expected_voters, departed_servers_,
+          return server_problems(status, needs_.node, needs_.expected_voters,
+                                 departed_servers_.unreplaced(status, needs_.expected_voters),
                                  needs_.has_lost_voters && needs_.has_lost_voters());
         });
     check<m::RaftStatus>("the upgrade", poll_interval, m::RaftStatusQuery{},
@@ -286,14 +288,15 @@ class monitor_state {
   }
 
   void on_servers(const m::Members& servers) {
-    departed_servers_.clear();
+    std::set<std::string> departed;
     knows_live_server_ = false;
     for (const auto& each : servers.members()) {
       if (each.status() == m::Member::ALIVE)
         knows_live_server_ = true;
       else
-        departed_servers_.push_back(each.name());
+        departed.insert(each.name());
     }
+    departed_servers_.set(departed);
   }
 
   void poll_datacenters() {
@@ -343,8 +346,6 @@ class monitor_state {
   monitor_needs needs_;
   problem_list_actor list_;                 // of a server
   std::map<std::string, steady_time> due_;  // by source; max(): a request is under way
-  shared_marks own_marks_ =
-      std::make_shared<latest<m::ReplacementMarks>>(std::make_shared<const m::ReplacementMarks>());
   m::ReplacementMarks leader_marks_;
   problem_sources own_;
   problem_sources cluster_;
@@ -364,7 +365,7 @@ class monitor_state {
   problem_set agents_;                    // as the leader last listed them
   std::optional<agent_reports> reports_;  // while this server leads
   std::vector<std::string> datacenters_;
-  std::vector<std::string> departed_servers_;
+  departed_servers departed_servers_;
 };
 
 }  // namespace

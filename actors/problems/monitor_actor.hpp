@@ -33,6 +33,8 @@ struct monitor_needs {
   const storage::environment* state = nullptr;
   const leadership* leads = nullptr;
   std::shared_ptr<const latest<actors::bootstrap_wait>> bootstrap_wait = {};
+  // It holds the stored ones at first. The list actor then keeps it current.
+  std::shared_ptr<latest<m::ReplacementMarks>> marks = {};
   std::function<std::vector<std::string>()> datacenters = {};  // unset: it has no WAN pool
   std::size_t expected_voters = 0;
   std::function<bool()> has_lost_voters = {};  // a recovery has left it as the only voter

@@ -6,8 +6,8 @@ import tempfile
 import pytest
 
 from faults.reader import Reader, sections
-from lifecycle.groups import Datacenter, guide_blocks, launch
-from lifecycle.life import Ended
+from lifecycle.groups import LAUNCHERS, Datacenter, guide_blocks, launch
+from lifecycle.life import Ended, read
 from lifecycle.logs import keep_logs
 from support.identity_provider import identity_provider, signing_key
 from support.process_owner import EXIT_SECONDS
@@ -80,14 +80,14 @@ class PlatformJwts:
         self.issuer.close()
 
 
-@pytest.fixture(params=[JoinTokens, PlatformJwts])
-def datacenters(scratch, request):
+@pytest.fixture
+def datacenters(scratch, credentials):
     with tempfile.TemporaryDirectory(dir=scratch) as folder:
         reader, hosts_file = Reader(pathlib.Path(folder)), pathlib.Path(folder) / "hosts"
         hosts_file.write_text("127.0.0.1 localhost\n")
         dc1, dc2 = Datacenter(reader, "dc1", "10.0.0", hosts_file), Datacenter(reader, "dc2", "10.1.0", hosts_file)
         dc1.other, dc2.other = dc2, dc1
-        dc1.credentials = dc2.credentials = request.param(reader)
+        dc1.credentials = dc2.credentials = credentials(reader)
         yield dc1, dc2
         for each in (dc1, dc2):
             each.power_off(*each.running())
@@ -156,6 +156,7 @@ def assert_replicates(dc1, dc2, name):
             each.expect(lambda each=each, path=path: each.running()[-1].get(path).status == 200, f"{path} in {each.name}")
 
 
+@pytest.mark.parametrize("credentials", [JoinTokens, PlatformJwts])
 def test_every_host_is_replaced_three_times(datacenters):
     dc1, dc2 = datacenters
     try:
@@ -173,4 +174,27 @@ def test_every_host_is_replaced_three_times(datacenters):
             each.running()[-1].type("troupe status  # => OK: no problems")
     except Exception:
         keep_logs("autoscaling", dc1.home)
+        raise
+
+
+@pytest.mark.parametrize("credentials", [JoinTokens])
+def test_all_servers_of_a_group_restart_and_no_client_fails(datacenters):
+    dc1, dc2 = datacenters
+
+    def client_health():
+        return [read(host, f"/v1/health/node/{host.name}") for host in dc2.members(server=False)]
+
+    try:
+        set_up(dc1, dc2)
+        replace_after_power_loss(datacenters)  # the first server is not from the template
+        before, servers = client_health(), dc2.members(server=True)
+        list(LAUNCHERS.map(lambda host: host.machine.systemctl("stop", blocks=True), servers))
+        list(LAUNCHERS.map(lambda host: host.machine.systemctl("start", blocks=True), servers))
+        for host in servers:
+            host.boot()
+        serve(datacenters, "all servers of dc2 restart")
+        assert client_health() == before
+        assert not dc2.outcome.faults
+    except Exception:
+        keep_logs("autoscaling-restart", dc1.home)
         raise

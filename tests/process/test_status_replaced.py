@@ -1,10 +1,12 @@
 """Hosts that were replaced are history, at every server."""
 
+import hashlib
+
 import pytest
 
 from support.agent import wait_for
 from support.mesh_traffic import api
-from support.problems import all_clear, exactly, never
+from support.problems import all_clear, exactly, never, problem
 from support.sites import site
 
 GOSSIP = {"gossip_lan": {"probe_interval": "300ms", "probe_timeout": "250ms", "gossip_interval": "50ms", "suspicion_mult": 3}}
@@ -48,6 +50,12 @@ def test_spot_hosts_are_replaced_then_the_service_is_scaled_in_and_lost(agents):
     assert first.process.wait(60) == 0
     all_clear(second)
 
+    # No other server is left to tell it after a restart.
+    wait_for((second.data_dir / "replaced-hosts").exists, what="the stored marks")
+    second.kill()
+    second.start()
+    all_clear(second)
+
     hosts[0].kill()
     [found] = exactly(second, "node_down")["Problems"]
     assert found["Services"] == [{"Name": "web", "Severity": "critical", "Expected": 1}]
@@ -70,3 +78,28 @@ def test_a_host_without_services_and_a_replacement_that_comes_first(agents):
         web.kill()
         nodes_when(server, 5, "health/state/critical")
         all_clear(server)
+
+
+@pytest.mark.parametrize("spoil", ["damage", "another history"])
+def test_stored_marks_that_cannot_be_trusted_hide_no_dead_host(agents, spoil):
+    dc1 = site(agents, "dc1")
+    server = dc1.server(config=GOSSIP)
+    dead = dc1.client("-node=web-0", config=WEB)
+    nodes_when(server, 1, "health/service/web?passing")
+    dead.kill()
+    exactly(server, "node_down")
+    replacement = dc1.client("-node=web-1", config=WEB)
+    all_clear(server)
+    file = server.data_dir / "replaced-hosts"
+    wait_for(file.exists, what="the stored marks")
+    api(replacement, "PUT", "agent/leave")
+    assert replacement.process.wait(60) == 0
+    nodes_when(server, 1, "health/service/web")
+    server.kill()
+
+    fields = file.read_text().replace("generation 0", "generation 1").partition("checksum ")[0]
+    checksum = hashlib.sha256(b"" if spoil == "damage" else fields.encode()).hexdigest()
+    file.write_text(f"{fields}checksum {checksum}\n")
+    server.start()
+    problem(server, "node_down", Node="web-0")
+    assert ("replaced-hosts is damaged" in server.log_text()) == (spoil == "damage")

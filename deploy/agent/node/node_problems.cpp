@@ -5,41 +5,59 @@
 #include "deploy/agent/node/host_conditions.hpp"
 #include "deploy/agent/node/node_parts.hpp"
 #include "deploy/agent/node/own_addresses.hpp"
+#include "deploy/agent/node/replacement_marks_file.hpp"
 #include "storage/data_dir/quorum_recovery.hpp"
 
 namespace troupe::agent {
 
+namespace {
+
+std::vector<actors::problems::validity> validities_of(const auto& tls_contexts) {
+  std::vector<actors::problems::validity> found;
+  for (const auto& each : tls_contexts) {
+    const auto context = each->load();
+    if (const auto own = context ? context->certificate() : std::nullopt)
+      found.push_back({std::chrono::seconds(own->not_before_unix_s),
+                       std::chrono::seconds(own->not_after_unix_s)});
+  }
+  return found;
+}
+
+auto persisted_marks(actors::io_thread& home, const std::filesystem::path& data_dir,
+                     const actors::leadership& server) {
+  const auto file = std::make_shared<replacement_marks_file>(data_dir);
+  auto marks =
+      std::make_shared<actors::latest<messages::ReplacementMarks>>(file->load(server.history()));
+  const auto save = [file, marks, &server] { file->save(server.history(), marks->load()); };
+  home.post([&home, save] { repeat_disk_work(home, save); });
+  return marks;
+}
+
+}  // namespace
+
 void agent_actors::start_problem_monitor() {
-  const auto validities = [all = std::array{security.tls.https, security.tls.dns, security.tls.grpc,
-                                            security.tls.accepting, security.tls.dialling}] {
-    std::vector<actors::problems::validity> found;
-    for (const auto& each : all) {
-      const auto context = each->load();
-      if (const auto own = context ? context->certificate() : std::nullopt)
-        found.push_back({std::chrono::seconds(own->not_before_unix_s),
-                         std::chrono::seconds(own->not_after_unix_s)});
-    }
-    return found;
-  };
+  const std::array tls{security.tls.https, security.tls.dns, security.tls.grpc,
+                       security.tls.accepting, security.tls.dialling};
   const auto lost_voters = std::make_shared<std::atomic<bool>>(false);
-  const auto examine =
-      [validities, lost_voters, directory = data.directory->path(),
-       identity = data.directory->cluster_identity(), node = config.node_name,
-       addresses = address_watch(config),
-       state = config.server ? &data.storage.machine->state() : nullptr,
-       data_dir = data.temporary ? std::filesystem::path() : data.directory->path(),
-       damaged = data.directory->damaged(), held = std::make_shared<actors::held_conditions>()] {
-        *lost_voters = storage::check_lost_voters(directory, identity);
-        auto found = host_conditions(node, data_dir, damaged);
-        std::ranges::move(actors::problems::certificate_conditions(
-                              validities(), actors::problems::unix_time(actors::unix_now_ns())),
-                          std::back_inserter(found));
-        std::ranges::move(addresses.conditions(), std::back_inserter(found));
-        if (state != nullptr)
-          std::ranges::move(actors::join_token_conditions(*state, actors::unix_now_ns()),
-                            std::back_inserter(found));
-        *held = actors::hold_conditions(std::move(found));
-      };
+  const auto examine = [tls, lost_voters, directory = data.directory->path(),
+                        identity = data.directory->cluster_identity(), node = config.node_name,
+                        addresses = address_watch(config),
+                        state = config.server ? &data.storage.machine->state() : nullptr,
+                        data_dir =
+                            data.temporary ? std::filesystem::path() : data.directory->path(),
+                        damaged = data.directory->damaged(),
+                        held = std::make_shared<actors::held_conditions>()] {
+    *lost_voters = storage::check_lost_voters(directory, identity);
+    auto found = host_conditions(node, data_dir, damaged);
+    std::ranges::move(actors::problems::certificate_conditions(
+                          validities_of(tls), actors::problems::unix_time(actors::unix_now_ns())),
+                      std::back_inserter(found));
+    std::ranges::move(addresses.conditions(), std::back_inserter(found));
+    if (state != nullptr)
+      std::ranges::move(actors::join_token_conditions(*state, actors::unix_now_ns()),
+                        std::back_inserter(found));
+    *held = actors::hold_conditions(std::move(found));
+  };
   examine();
   auto& home = *host.threads.front();
   home.post([&home, examine] { repeat_disk_work(home, examine); });
@@ -53,23 +71,25 @@ void agent_actors::start_problem_monitor() {
     return names;
   };
   const auto monitor = host.own(actors::problems::spawn_problem_monitor(
-      *host.system, {.datacenter = config.datacenter,
-                     .node = config.node_name,
-                     .access = security.access,
-                     .router = caf::actor_cast<caf::actor>(rpc.routers.front()),
-                     .pool = caf::actor_cast<caf::actor>(members.gossip->lan()),
+      *host.system,
+      {.datacenter = config.datacenter,
+       .node = config.node_name,
+       .access = security.access,
+       .router = caf::actor_cast<caf::actor>(rpc.routers.front()),
+       .pool = caf::actor_cast<caf::actor>(members.gossip->lan()),
 
-                     .pool_members = members.counter(),
-                     .server_features = server_features,
+       .pool_members = members.counter(),
+       .server_features = server_features,
 
-                     .state = config.server ? &data.storage.machine->state() : nullptr,
-                     .leads = config.server ? &view.leads : nullptr,
-                     .bootstrap_wait = view.bootstrap_wait,
-                     .datacenters = rpc.other_servers().expected_datacenters,
-                     .expected_voters = static_cast<std::uint32_t>(config.bootstrap_expect),
-                     .has_lost_voters = [lost_voters] { return lost_voters->load(); },
-                     .has_mesh = config.connect.enabled,
-                     .has_peering = server.peering_claim != nullptr}));
+       .state = config.server ? &data.storage.machine->state() : nullptr,
+       .leads = config.server ? &view.leads : nullptr,
+       .bootstrap_wait = view.bootstrap_wait,
+       .marks = config.server ? persisted_marks(home, data.directory->path(), view.leads) : nullptr,
+       .datacenters = rpc.other_servers().expected_datacenters,
+       .expected_voters = static_cast<std::uint32_t>(config.bootstrap_expect),
+       .has_lost_voters = [lost_voters] { return lost_voters->load(); },
+       .has_mesh = config.connect.enabled,
+       .has_peering = server.peering_claim != nullptr}));
   host.add_handler<actors::answerer::problem_monitor>(monitor);
   problem_monitor = caf::actor_cast<caf::actor>(monitor);
 }

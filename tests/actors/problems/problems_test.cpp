@@ -146,6 +146,30 @@ TEST(problem_rules, four_voters_are_too_few_only_after_one_has_gone) {
   EXPECT_THAT(brief(root_causes(all)), ElementsAre("warning redundancy//"));
 }
 
+TEST(problem_rules, a_departed_server_counts_until_the_cluster_is_complete_without_it) {
+  const auto voting = [](std::string_view names) {
+    m::DatacenterStatus status;
+    for (const char name : names) {
+      auto& server = *status.add_servers();
+      server.set_node(std::string(1, name));
+      server.set_voter(true);
+    }
+    return status;
+  };
+  departed_servers departed;
+  departed.set({"e"});
+  EXPECT_THAT(departed.unreplaced(voting("abcde"), 0), ElementsAre("e"));
+  EXPECT_THAT(departed.unreplaced(voting("abcd"), 0), ElementsAre("e"));
+  EXPECT_THAT(departed.unreplaced(voting("abc"), 5), ElementsAre("e"));
+  EXPECT_THAT(departed.unreplaced(voting("abcdf"), 5), IsEmpty());
+  EXPECT_THAT(departed.unreplaced(voting("abcdfg"), 0), IsEmpty());
+  departed.set({"a", "e"});
+  EXPECT_THAT(departed.unreplaced(voting("bcdf"), 0), ElementsAre("a"));
+  departed.set({"a"});  // e has returned, and fails again
+  departed.set({"a", "e"});
+  EXPECT_THAT(departed.unreplaced(voting("bcdf"), 0), ElementsAre("a", "e"));
+}
+
 TEST(problem_rules, a_certificate_warns_by_its_lifetime) {
   using std::chrono::days;
   EXPECT_TRUE(certificate_conditions({{0s, days(3)}, {0s, days(3'000'000)}}, days(2)).empty());

@@ -199,7 +199,7 @@ result<std::string> write_consul_directory(const exported_state& state, const fs
   for (const auto& each :
        {directory->log(), directory->state_marker(), directory->state(), directory->snapshots(),
         directory->cluster_identity(), directory->refetch_marker(), path / "copy-check",
-        path / "import-requested"})
+        path / "import-requested", path / "replaced-hosts"})
     set_aside(each);
   for (std::error_code ignored; const auto& each : fs::directory_iterator(path, ignored)) {
     // The export supersedes Consul's state from before the move, which nobody must go back to.
