@@ -225,6 +225,7 @@ bool gossip_pool::carry_serf(swim::time_point now) {
   if (given.leave_swim) {
     leave_due_ = now + settings_.serf.broadcast_timeout;
     swim_.leave(now);
+    send_leave_to_servers();
   }
   const bool goes_on = given.update_meta || given.leave_swim;
   append(output_.serf, std::move(given));
@@ -288,6 +289,19 @@ void gossip_pool::send_direct(const serf::direct_message& message) {
   pool_output::datagram made;
   made.to = with_own_port(message.to);
   put(made, false);
+}
+
+// In a small pool with recently failed members, gossip can spend all its sends on those.
+void gossip_pool::send_leave_to_servers() {
+  for (const auto& server : serf_.servers()) {
+    if (server.status != serf::member_status::alive)
+      continue;
+    writer_.start();
+    writer_.add(wire::dead{swim_.record(self_).incarnation().value, name(), name()});
+    pool_output::datagram made;
+    made.to = with_own_port(server.where);
+    put(made, false);
+  }
 }
 
 void gossip_pool::put(const pool_output::datagram& made, bool checksum) {

@@ -236,6 +236,7 @@ class gossip_pool {
   bool carry_serf(swim::time_point now);
   void encode(const swim::packet& packet, swim::time_point now);
   void send_direct(const serf::direct_message& message);
+  void send_leave_to_servers();
   void put(const pool_output::datagram& made, bool checksum);
   void put(pool_output::datagram made, bool checksum, wire::packet_writer::part messages);
   void tell_serf(const swim::member_event& event, swim::time_point now);

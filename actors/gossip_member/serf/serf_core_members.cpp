@@ -114,6 +114,13 @@ bool serf_core::state::has_other_alive_members() const {
 
 // -- leaving -------------------------------------------------------------------
 
+void serf_core::state::send_to_servers(const std::string& payload) {
+  for (const auto& name : members.servers()) {
+    if (const auto* server = members.find(name); server->status == member_status::alive)
+      output.direct.push_back({server->facts->where, name, payload});
+  }
+}
+
 result<void> serf_core::leave(time_point now) {
   state& s = *state_;
   if (s.leaving != leave_phase::staying)
@@ -126,6 +133,7 @@ result<void> serf_core::leave(time_point now) {
     s.snapshot->on_leave();
   if (s.has_other_alive_members()) {
     s.leave_number = s.intent_queue.push(wire::encode(intent));
+    s.send_to_servers(wire::encode(intent));
     s.leave_due = now + s.settings.broadcast_timeout;
   }
   s.advance_leave(now);
@@ -145,6 +153,7 @@ void serf_core::state::advance_leave(time_point now) {
       const wire::leave_intent intent{clock.take().value, self.name, false};
       members.take(intent, now);
       broadcast(intent_queue, wire::encode(intent));
+      send_to_servers(wire::encode(intent));
     }
   } else if (leaving == leave_phase::leaving_swim) {
     leaving = leave_phase::propagating;  // told or not: the others will notice

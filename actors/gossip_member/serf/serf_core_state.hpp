@@ -49,6 +49,7 @@ struct serf_core::state {
   // up.
   void ask_overdue_leavers(time_point now);
   bool has_other_alive_members() const;
+  void send_to_servers(const std::string& payload);  // to the live ones
   void look_at_tags(const swim_member& who);
   // Moves what the members' states tell into the output.
   void take_member_events();

@@ -77,6 +77,29 @@ TEST(graceful_leave, is_no_failure_after_a_rejoin) {
   }
 }
 
+TEST(graceful_leave, reaches_the_servers_when_most_members_have_just_failed) {
+  for (std::uint64_t seed = 1; seed <= 20; ++seed) {
+    pool_world world(seed);
+    auto& server = world.start("server", {}, [](gossip::pool_settings& of) {
+      of.serf.tags = {{"role", "consul"}};
+    });
+    auto& leaver = world.start("leaver");
+    std::vector<pool_world::node*> others;
+    while (others.size() < 6)
+      others.push_back(&world.start(std::to_string(others.size())));
+    for (auto* each : others)
+      ASSERT_TRUE(world.join(*each, server));
+    ASSERT_TRUE(world.join(leaver, server));
+    world.run_for(10s);
+    for (auto* each : others)
+      world.kill(*each);
+    ASSERT_TRUE(leaver.pool->serf().leave(world.now()));
+    world.carry_out(leaver);
+    ASSERT_TRUE(world.run_until([&] { return leaver.has_left; }, 30s));
+    EXPECT_EQ(server.pool->serf().find("leaver")->status, member_status::left) << "seed " << seed;
+  }
+}
+
 TEST(graceful_leave, is_withheld_by_a_duplicate_of_a_suspected_member) {
   four_members pool(1);
   pool.world.kill(*pool.member);  // or it would refute at once
