@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <cstdint>
+#include <map>
 #include <string_view>
 
 #include "actors/acl/identity.hpp"
@@ -38,6 +39,23 @@ std::string proof_of(const m::EnrollRequest& asked, std::string_view role) {
 bool has_proven(const m::EnrollRequest& asked, std::string_view role) {
   const auto& names = asked.proven_names();
   return std::find(names.begin(), names.end(), proof_of(asked, role)) != names.end();
+}
+
+std::string new_token_advice(const m::EnrollRequest& request) {
+  const std::string start = ": create a new one with `troupe secure ";
+  if (request.federates())
+    return start + "federate`, and the same options";
+  return start + (request.server() ? "token -server`" : "token`");
+}
+
+// The sender has these already, and the operator needs them to find the assertion that fails.
+failure unsatisfied(const char* rule, const m::EnrollRequest& request, const m::AclIdentity& who) {
+  auto text = std::string("the token's claims do not satisfy ") + rule + ": node " +
+              m::go_quote(request.node());
+  for (const auto& [name, value] :
+       std::map<std::string, std::string>(who.value().begin(), who.value().end()))
+    text += ", value." + name + " " + m::go_quote(value);
+  return refused(std::move(text));
 }
 
 failure node_revoked(const m::EnrollRequest& request) {
@@ -106,11 +124,9 @@ result<admission> admit_by_join_token(const m::EnrollRequest& asked, const join_
   if (shown.federation && !asked.terms().has_federation())
     return refused("this server is not in the WAN gossip pool of a primary datacenter");
   if (shown.ends_unix_s * m::certificates::ns_a_second < asked.now_ns())
-    return refused(
-        "the join token has expired: create a new one with `troupe secure token`, with -server for "
-        "a server");
+    return refused("the join token has expired" + new_token_advice(asked));
   if (asked.server() && !shown.for_servers)
-    return refused("the join token is not valid for servers");
+    return refused("the join token is not valid for servers" + new_token_advice(asked));
   m::JoinTokenUse use;
   use.set_token_id(shown.id);
   use.set_uses_max(shown.uses);
@@ -142,9 +158,9 @@ result<admission> admit_by_others_token(const m::EnrollRequest& asked) {
   if (found->to_ask)
     return admission{.use = {}, .to_ask = std::move(found->to_ask)};
   if (!m::auth::assertion_holds(asked.terms().claim_assertions(), asked.node(), found->who))
-    return refused("the token's claims do not satisfy auto_config.authorization");
+    return unsatisfied("auto_config.authorization", asked, found->who);
   if (asked.server() && !m::auth::assertion_holds(server_assertion, asked.node(), found->who))
-    return refused("the token's claims do not satisfy server_claim_assertions");
+    return unsatisfied("server_claim_assertions", asked, found->who);
   return introduced(asked, std::nullopt);
 }
 
@@ -174,13 +190,8 @@ std::string agent_uri(const m::EnrollRequest& request, const std::string& cluste
 }  // namespace
 
 failure used_up_join_token(const m::EnrollRequest& request) {
-  const std::string command = request.federates() ? "federate"
-                              : request.server()  ? "token -server"
-                                                  : "token";
-  return refused(
-      "the join token has reached its maximum number of uses: create a new one with `troupe "
-      "secure " +
-      command + "`");
+  return refused("the join token has reached its maximum number of uses" +
+                 new_token_advice(request));
 }
 
 result<admission> admit(const m::EnrollRequest& asked, const std::vector<std::string>& authorities,

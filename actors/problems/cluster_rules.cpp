@@ -21,11 +21,14 @@ constexpr double critical_failures_per_s = 0.15;  // one failure of a rare calle
 constexpr std::chrono::days peer_root_warning{14};
 constexpr std::chrono::days ca_critical{2};
 
-std::string tolerance_text(std::size_t reachable, std::size_t voters) {
+std::string tolerance_text(std::size_t reachable, std::size_t voters, bool has_leader) {
   const auto quorum = voters / 2 + 1;
   const auto counts = fmt::format("{} of {} reachable", reachable, counted(voters, "voter"));
   if (reachable < quorum)
     return fmt::format("{}, and a quorum needs {}", counts, quorum);
+  // This server may have left before the others, so that its list of voters is outdated.
+  if (!has_leader && reachable < voters)
+    return counts + ", but none leads; a missing one may have a newer log and list of voters";
   return reachable == quorum ? counts + "; the next failure is an outage"
                              : fmt::format("{}; {} more may fail", counts, reachable - quorum);
 }
@@ -65,8 +68,10 @@ problem_set quorum_problems(const m::DatacenterStatus& status, const std::string
                                   .severity = warning,
                                   .title = "Only one server votes since the quorum recovery",
                                   .remedy = "lost_voters"}));
+  const bool has_leader =
+      std::ranges::any_of(status.servers(), [](const auto& each) { return each.leader(); });
   for (auto& each : found) {
-    each.set_impact(tolerance_text(reachable, voters));
+    each.set_impact(tolerance_text(reachable, voters, has_leader));
     for (const auto& name : departed)  // autopilot's state lists a removed server a little longer
       each.add_explains(problem_id("agent", name));
   }

@@ -118,8 +118,8 @@ constexpr kind kinds[] = {
     {"certificate", agent, "TLS connections fail after it expires",
      "Renew it. See recovery.md#expired-certificates."},
     {"enrollment", agent_log, "Those hosts do not start",
-     "Give them a token from `troupe secure token`, also in their launch template. See "
-     "tls.md#refused-enrollments."},
+     "Give them a token from `troupe secure token`, with -server for servers, also in their launch "
+     "template. See tls.md#refused-enrollments."},
     {"join_token", agent_log, "New hosts cannot enroll with it once it has expired or is used up",
      "Put a token from `troupe secure token` in its place, then run `troupe secure revoke` with "
      "the old one. See tls.md#refused-enrollments."},

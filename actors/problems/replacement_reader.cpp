@@ -48,7 +48,7 @@ std::optional<instance_life> life_of_instance(const storage::read_transaction& t
 }
 
 // Indexes become times through the timeline. A death that it no longer has gets no window.
-std::uint64_t window_start_in(const storage::read_transaction& txn, const instance_event& oldest,
+std::uint64_t window_start_in(const storage::read_transaction& txn, const instance_event& born,
                               std::uint64_t died) {
   using storage::timeline_table;
   const auto first = txn.first_number<timeline_table>().value_or(1);
@@ -70,8 +70,8 @@ std::uint64_t window_start_in(const storage::read_transaction& txn, const instan
   if (death.index() != died)
     return died + 1;
   // An agent may register its services before the leader has recorded its join.
-  const auto host = life_of_node(txn, storage::first_part(oldest.key)).value_or(instance_life{});
-  const auto joined = std::max(oldest.index, host.born);
+  const auto host = life_of_node(txn, storage::first_part(born.key)).value_or(instance_life{});
+  const auto joined = std::max(born.index, host.born);
   const auto after_join = skip([&](const auto& each) { return each.index() <= joined; });
   const unix_time age(death.time() - at(std::max(first, after_join - 1)).time());
   const auto from = death.time() - std::clamp<unix_time>(age / 2, 0s, replacement_window).count();
@@ -82,7 +82,7 @@ std::uint64_t window_start_in(const storage::read_transaction& txn, const instan
   if (node && entry.kind() == m::timeline_kinds::member && entry.was().empty() &&
       entry.now() == "alive")
     start = std::min(start, std::max(node->create_index(), at(number - 1).index() + 1));
-  return std::max(start, oldest.index + 1);
+  return std::max(start, born.index + 1);
 }
 
 replacement_mark mark_of(const m::ReplacementMark& from) {
@@ -181,8 +181,7 @@ void replacement_reader::match(const storage::read_transaction& txn,
       unmatched_.insert(name);
   }
   const replacement_facts facts{
-      [&](const auto& oldest, auto died) { return window_start_in(txn, oldest, died); },
-      is_starting};
+      [&](const auto& born, auto died) { return window_start_in(txn, born, died); }, is_starting};
   for (const auto& name : std::exchange(unmatched_, {})) {
     auto& mark = marks_[name];
     const auto found = services_.find(name);

@@ -57,7 +57,7 @@ void replacements::match(const replacement_facts& facts, unix_time now) {
   for (auto death = deaths_.begin(); death != deaths_.end() && birth != births_.end();) {
     // Only a birth that precedes the death needs the window.
     if (birth->index <= death->index) {
-      const auto start = facts.window_start(*births_.begin(), death->index);
+      const auto start = facts.window_start({lives_.at(death->key).born, death->key}, death->index);
       if (birth->index < start) {
         birth = births_.lower_bound({start});
         continue;

@@ -46,8 +46,8 @@ struct replacement_mark {
 };
 
 struct replacement_facts {
-  // The first index at which a birth can replace a death, given the service's oldest instance.
-  std::function<std::uint64_t(const instance_event& oldest, std::uint64_t died)> window_start;
+  // The first index at which a birth can replace the instance that was `born` and `died` then.
+  std::function<std::uint64_t(const instance_event& born, std::uint64_t died)> window_start;
   std::function<bool(const std::string& key)> is_starting;
 };
 

@@ -122,6 +122,9 @@ def test_no_mistake_splits_a_secondary_and_each_error_names_the_next_step(tmp_pa
     dc2.first.kill()
     wait_until_failed(dc1)
     refused(federate(dc1, "dc2"), "troupe secure federate -rebuild", "repair the WAN link")
+    again = dc2.join("again", "-server", line=("join", dc2.federation_token), wait=False)
+    logs(again, "the join token has reached its maximum number of uses: create a new one with `troupe secure federate`")
+    again.kill()
     several = dc1.operator("secure", "federate", "-rebuild", "-uses=3", "dc2").split()[-1]
     refused(join("new", several), "use the whole command")
     refused(join("new", several, "-rebuild"), "add -retry-join")

@@ -53,7 +53,9 @@ def test_a_server_must_satisfy_both_lists_of_assertions(platform):
     cloud = platform(**SERVERS)
     logs(cloud.launch("client", server=True, group="clients"), "do not satisfy server_claim_assertions")
     logs(cloud.launch("no-group", server=True), "do not satisfy server_claim_assertions")
-    logs(cloud.launch("misnamed", server=True, group="servers", sub="other"), "do not satisfy auto_config.authorization")
+    misnamed = cloud.launch("misnamed", server=True, group="servers", sub="other")
+    logs(misnamed, 'do not satisfy auto_config.authorization: node "misnamed", value.group "servers", value.')
+    logs(misnamed, '"other"')
 
 
 def test_a_server_verifies_the_servers_name_before_it_sends_its_jwt(platform, tmp_path):

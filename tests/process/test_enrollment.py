@@ -84,6 +84,24 @@ def test_a_token_outlives_its_servers_their_root_and_their_gossip_key(agents, tm
             dc.wait_until_serving(each)
 
 
+def test_a_token_file_may_hold_the_printed_command_and_a_bad_one_is_explained(agents, tmp_path):
+    dc = sealed_datacenter(agents, tmp_path)
+    printed = dc.operator("secure", "token")
+    file = tmp_path / "intro-token"
+    settings = {"retry_join": [dc.address]}
+    for name, text, cause in (
+        ("empty", " \n", f"the intro token file {file} is empty"),
+        ("truncated", printed[:200], "not a single, complete join token"),
+        ("two", printed + dc.operator("secure", "token"), "not a single, complete join token"),
+    ):
+        file.write_text(text)
+        refused = launch(dc, name, "", auto_config={"intro_token_file": str(file)}, **settings)
+        assert refused.process.wait(60) == 1
+        assert cause in refused.log_text()
+    file.write_text("\r\n" + printed.replace("\n", "\r\n"), encoding="utf-16")
+    dc.wait_until_serving(launch(dc, "client", "", auto_config={"intro_token_file": str(file)}, **settings))
+
+
 def test_another_clusters_server_gets_no_token_and_hides_no_refusal(agents, tmp_path):
     dc, other = sealed_datacenter(agents, tmp_path / "a"), sealed_datacenter(agents, tmp_path / "b")
     _, token = dc.new_line()

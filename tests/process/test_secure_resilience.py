@@ -136,7 +136,7 @@ def test_a_second_datacenter_federates_in_two_commands(agents, tmp_path, primary
     assert "already federated" in run("secure", "federate", "dc2", **primary.environment()).stderr
     assert "only a primary" in run("secure", "federate", "dc3", **dc2.environment()).stderr
     again = dc2.join("again", "-server", line=("join", dc2.federation_token), wait=False)
-    logs(again, "the join token has reached its maximum number of uses: create a new one with `troupe secure federate`")
+    logs(again, "this token would create a second cluster, because dc2 has a running server: run `troupe secure token -server` there")
 
     primary.first.kill()
     restart([dc2.first, server, client])

@@ -66,7 +66,7 @@ def test_a_host_without_services_and_a_replacement_that_comes_first(agents):
     server = dc1.server(config=GOSSIP)
     web, bare = dc1.client("-node=web", config=WEB), dc1.client("-node=bare-0", config=GOSSIP)
     nodes_when(server, 3, "health/state/passing")
-    # These also age the service: a replacement may precede a death by half of that age.
+    # These also age the instance: a replacement may precede a death by half of that age.
     for dead in (1, 2, 3, 4):
         bare.kill()
         exactly(server, "node_down")
@@ -78,6 +78,14 @@ def test_a_host_without_services_and_a_replacement_that_comes_first(agents):
         web.kill()
         nodes_when(server, 5, "health/state/critical")
         all_clear(server)
+
+    # Hosts of one scale-out do not replace each other.
+    dc1.client("-node=web-3", config=WEB)
+    nodes_when(server, 2, "health/service/web?passing")
+    latest = dc1.client("-node=web-4", config=WEB)
+    nodes_when(server, 3, "health/service/web?passing")
+    latest.kill()
+    assert problem(server, "node_down", Node="web-4")["Services"] == [{"Name": "web", "Severity": "warning", "Healthy": 2, "Expected": 3}]
 
 
 @pytest.mark.parametrize("spoil", ["damage", "another history"])

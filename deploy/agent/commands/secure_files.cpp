@@ -243,7 +243,7 @@ result<void> write_joining_node(secure_node node, const std::string& token,
     return failure{
         errc::conflict,
         fmt::format(
-            "This token renews an existing server of {0}, but there is no {1}.\n"
+            "Without -rebuild, this token renews an existing server of {0}, but there is no {1}.\n"
             "To add a server, run `troupe secure token -server` in {0}. If {0} has lost all "
             "of its servers, run `troupe secure federate -rebuild -uses=SERVERS {0}` in the "
             "primary, and use the whole command that it prints.",

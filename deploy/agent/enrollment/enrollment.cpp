@@ -1,14 +1,16 @@
 #include "deploy/agent/enrollment/enrollment.hpp"
 
 #include <algorithm>
-#include <cctype>
 #include <cstdio>
 #include <cstdlib>
+#include <iterator>
 #include <memory>
 #include <optional>
+#include <sstream>
 #include <utility>
 
 #include <fcntl.h>
+#include <fmt/ranges.h>
 
 #include "actors/ca/node_csr.hpp"
 #include "actors/gossip_member/serf/key_operations.hpp"
@@ -124,6 +126,18 @@ server_sources sources_of(const agent_config& config,
   return sources;
 }
 
+// A file may also hold the whole command that `troupe secure token` prints.
+std::string token_in_file(const std::string& text) {
+  std::istringstream stream(text);
+  const std::vector<std::string> words{std::istream_iterator<std::string>(stream), {}};
+  const auto is_join_token = [](const std::string& word) {
+    return certificates::read_join_token(word).has_value();
+  };
+  if (std::ranges::count_if(words, is_join_token) == 1)
+    return *std::ranges::find_if(words, is_join_token);
+  return fmt::format("{}", fmt::join(words, " "));
+}
+
 result<introduction> introduction_of(const agent_config& config) {
   const auto& given = config.enrollment;
   introduction made;
@@ -132,9 +146,7 @@ result<introduction> introduction_of(const agent_config& config) {
     auto text = actors::read_text_file(given.intro_token_file);
     if (!text)
       return text.error();
-    made.token = *std::move(text);
-    while (!made.token.empty() && std::isspace(static_cast<unsigned char>(made.token.back())))
-      made.token.pop_back();
+    made.token = token_in_file(*text);
   }
   if (auto said = certificates::read_join_token(made.token))
     made.said = *std::move(said);
@@ -151,13 +163,21 @@ bool has_ca_files(const agent_config& config) {
          !config.resolved_tls.internal.ca_path.empty();
 }
 
+std::string empty_token_file(const agent_config& config, const introduction& by) {
+  const auto& file = config.enrollment.intro_token_file;
+  return by.token.empty() && !file.empty() ? "the intro token file " + file + " is empty" : "";
+}
+
 result<void> check_trust(const agent_config& config, const introduction& by) {
   // The system's roots would let any public site receive the token and configure this agent.
-  if (!by.said && config.enrollment.by_token && !has_ca_files(config))
-    return failure{errc::bad_request,
-                   "auto_config: the intro token is not a join token of `troupe secure`, so "
-                   "ca_file or ca_path must be set to verify the servers"};
-  return {};
+  if (by.said || !config.enrollment.by_token || has_ca_files(config))
+    return {};
+  if (const auto empty = empty_token_file(config, by); !empty.empty())
+    return failure{errc::io, "auto_config: " + empty};
+  return failure{errc::bad_request,
+                 "auto_config: the intro token is not a single, complete join token of `troupe "
+                 "secure`: copy it again. For another issuer's JWT, ca_file or ca_path must be set "
+                 "to verify the servers"};
 }
 
 result<net::stream_maker> stream_of(const agent_config& config, const introduction& by) {
@@ -227,8 +247,11 @@ result<enrollment_attempt> prepare_attempt(const agent_config& config) {
 }
 
 // A server cannot explain a failed handshake, and none may answer at an old token's addresses.
-std::string with_remedy(const failure& why, const enrollment_attempt& attempt) {
+std::string with_remedy(const failure& why, const enrollment_attempt& attempt,
+                        const agent_config& config) {
   const auto& by = attempt.by;
+  if (const auto empty = empty_token_file(config, by); !empty.empty())
+    return why.detail + "; " + empty;
   if (!by.said)
     return why.detail;
   const std::string remedy = by.said->federation ? "`troupe secure federate` in the primary"
@@ -451,7 +474,7 @@ result<void> enroll(const agent_config& config, const enrollment_pause& wait) {
     if (is_stopped())
       return stopped_before_enrollment();
     actors::log::error("agent: failed to obtain a TLS certificate from the servers; retrying: {}",
-                       with_remedy(enrolled.error(), *attempt));
+                       with_remedy(enrolled.error(), *attempt, current));
     const auto pause = enrollment_backoff.unreported_delay(failures, actors::random_seed());
     if (!wait(std::chrono::ceil<std::chrono::milliseconds>(pause)))
       return stopped_before_enrollment();
@@ -465,7 +488,7 @@ result<void> enroll_once(const agent_config& config, const enrollment_pause& wai
   const auto enrolled = request_enrollment(attempt->by.servers, attempt->plan, attempt->request,
                                            stop_request_of(wait));
   if (!enrolled)
-    return with_detail(enrolled.error(), with_remedy(enrolled.error(), *attempt));
+    return with_detail(enrolled.error(), with_remedy(enrolled.error(), *attempt, config));
   return keep_enrollment(config, *attempt, *enrolled);
 }
 

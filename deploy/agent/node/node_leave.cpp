@@ -1,6 +1,8 @@
 // The steps by which a node stops or leaves without failing other nodes' requests.
+#include <algorithm>
 #include <atomic>
 #include <utility>
+#include <vector>
 
 #include <caf/event_based_actor.hpp>
 #include <caf/scoped_actor.hpp>
@@ -76,20 +78,21 @@ messages::result<void> node::leave() {
   parts_->local.is_leaving = true;
   const auto departure = parts_->server.departure();
   parts_->members.gossip->stop_joining();
-  bool is_removed = false;
+  // At once: until it has left the LAN pool, a drained server is a voter that serves no requests.
+  std::vector<std::shared_ptr<const std::atomic<bool>>> leaves;
   for (const auto& pool : {parts_->members.gossip->wan(), parts_->members.gossip->lan()}) {
-    if (!pool)
-      continue;
-    const auto has_left = begin_pool_leave(*parts_->host.system, pool);
-    poll_until(*parts_->host.system, messages::limits::gossip_leave_timeout, [&] {
-      // Meanwhile it may be elected, and the servers that know of its removal may leave too.
-      if (departure) {
-        departure->transfer_leadership();
-        is_removed = is_removed || departure->is_removed();
-      }
-      return has_left->load();
-    });
+    if (pool)
+      leaves.push_back(begin_pool_leave(*parts_->host.system, pool));
   }
+  bool is_removed = false;
+  poll_until(*parts_->host.system, messages::limits::gossip_leave_timeout, [&] {
+    // Meanwhile it may be elected, and the servers that know of its removal may leave too.
+    if (departure) {
+      departure->transfer_leadership();
+      is_removed = is_removed || departure->is_removed();
+    }
+    return std::ranges::all_of(leaves, [](const auto& has_ended) { return has_ended->load(); });
+  });
   if (!departure)
     return {};
   if (!is_removed && !await_removal())

@@ -77,7 +77,9 @@ TEST_F(enrollment_test, a_token_is_for_one_datacenter_and_time_and_for_servers_i
   EXPECT_TRUE(outcome()->knows_the_datacenter);
   EXPECT_EQ(outcome()->use->token_id(), "t1");
   asked.set_server(true);
-  EXPECT_EQ(refusal(), "the join token is not valid for servers");
+  EXPECT_EQ(refusal(),
+            "the join token is not valid for servers: create a new one with `troupe secure token "
+            "-server`");
   asked.set_intro_token(token("dc1", true, 60));
   EXPECT_EQ(refusal(), "none");
   asked.set_intro_token(token("dc2", true, 60));

@@ -146,6 +146,15 @@ TEST(problem_rules, four_voters_are_too_few_only_after_one_has_gone) {
   EXPECT_THAT(brief(root_causes(all)), ElementsAre("warning redundancy//"));
 }
 
+TEST(problem_rules, a_reachable_quorum_without_a_leader_is_no_margin) {
+  auto status = parsed<m::DatacenterStatus>(R"(servers {voter: true state: "ok"}
+      servers {voter: true state: "ok"} servers {voter: true state: "unreachable" node: "c"})");
+  const auto impact = [&] { return server_problems(status, "a", 0).at(0).impact(); };
+  EXPECT_THAT(impact(), testing::StartsWith("2 of 3 voters reachable, but none leads"));
+  status.mutable_servers(0)->set_leader(true);
+  EXPECT_EQ(impact(), "2 of 3 voters reachable; the next failure is an outage");
+}
+
 TEST(problem_rules, a_departed_server_counts_until_the_cluster_is_complete_without_it) {
   const auto voting = [](std::string_view names) {
     m::DatacenterStatus status;
