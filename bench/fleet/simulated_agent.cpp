@@ -19,6 +19,7 @@
 #include "messages/limits/coordinates.hpp"
 #include "messages/limits/registry.hpp"
 #include "messages/proposal.pb.h"
+#include "messages/version.hpp"
 
 namespace troupe::bench {
 
@@ -90,6 +91,8 @@ m::RegisterRequest simulated_agent::own_node() const {
   node.set_id(host.id);
   node.set_node(host.name);
   node.set_address(host.address);
+  // As in its gossip tags, or the leader would correct every node.
+  (*node.mutable_node_meta())["consul-version"] = m::consul_version;
   return node;
 }
 
