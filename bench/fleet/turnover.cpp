@@ -35,17 +35,19 @@ bool turnover::replace(int count, std::chrono::duration<double> period) {
 bool turnover::reboot_all(std::size_t at_a_time) {
   std::vector<int> remaining(running_.rbegin(), running_.rend());
   while (!remaining.empty() || !waits_.empty()) {
-    for (; !remaining.empty() && waits_.size() < at_a_time; remaining.pop_back()) {
-      const auto number = remaining.back();
-      stop(number, true, [this, number] {
-        waits_.push_back({[this, number] { return hosts_.has_exited(number); },
-                          [this, number] { start(number); }});
-      });
-    }
+    for (; !remaining.empty() && waits_.size() < at_a_time; remaining.pop_back())
+      reboot(remaining.back());
     if (!poll())
       return false;
   }
   return true;
+}
+
+void turnover::reboot(int number) {
+  stop(number, true, [this, number] {
+    waits_.push_back(
+        {[this, number] { return hosts_.has_exited(number); }, [this, number] { start(number); }});
+  });
 }
 
 void turnover::start(int number) {

@@ -50,6 +50,7 @@ class turnover {
     clock::time_point began = clock::now();
   };
 
+  void reboot(int number);
   void start(int number);
   void stop(int number, bool leaves, handler then);
   void await_dns(int number, const char* event, handler then);

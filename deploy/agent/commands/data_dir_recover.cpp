@@ -4,29 +4,22 @@
 #include <cerrno>
 #include <chrono>
 #include <filesystem>
-#include <list>
-#include <memory>
 #include <string>
 #include <system_error>
 #include <utility>
 
-#include <boost/asio/io_context.hpp>
 #include <fmt/format.h>
 #include <grp.h>
 #include <unistd.h>
 
-#include "actors/net/tls_stream.hpp"
-#include "actors/rpc/transport/frame_channel.hpp"
-#include "actors/rpc/transport/greeting.hpp"
-#include "actors/rpc/transport/handshake.hpp"
 #include "actors/runtime/outside.hpp"
 #include "actors/runtime/text_file.hpp"
 #include "deploy/agent/commands/stopped_server.hpp"
 #include "deploy/agent/enrollment/credential_files.hpp"
 #include "deploy/agent/node/peers_file.hpp"
+#include "deploy/agent/node/voter_probe.hpp"
 #include "gateway/cli/json_text.hpp"
 #include "messages/ca/authority.hpp"
-#include "messages/ca/join_token.hpp"
 #include "messages/ca/parts.hpp"
 #include "messages/error_reason.hpp"
 #include "messages/network/host_port.hpp"
@@ -108,73 +101,6 @@ result<messages::RaftConfiguration> next_servers(const storage::server_storage& 
   return listed;
 }
 
-struct server_probe {
-  bool is_listening = false;
-  bool is_empty = false;  // it has said so
-  std::unique_ptr<actors::link::frame_channel> channel;
-};
-
-// With the enrolled certificate, if there is one. Certificate files of the configuration are
-// unknown.
-actors::link::dial_plan probe_plan(const std::string& data_dir) {
-  actors::link::dial_plan plan;
-  plan.own.set_protocol(actors::link::link_protocol);
-  plan.own.set_oldest_protocol(actors::link::link_protocol_oldest);
-  plan.own.set_node_id(messages::certificates::random_id());
-  plan.own.set_node("data-dir-recover");
-  plan.own.set_process(plan.own.node_id());
-  const credential_files files(data_dir);
-  actors::net::tls_settings tls;
-  tls.ca_file = files.authorities.string();
-  tls.cert_file = tls.key_file = files.certificate.string();
-  if (auto context = actors::net::tls_context::make(tls, actors::net::tls_side::dials))
-    plan.make_stream = actors::net::dial_tls(
-        std::make_shared<actors::latest<actors::net::tls_context>>(*std::move(context)), "");
-  return plan;
-}
-
-// A server responds to a ping with its state. Before 0.13.0 that had no stake and no log index.
-void start_probe(boost::asio::io_context& io, actors::link::dial_plan plan, server_probe& probe) {
-  const auto on_frame = [&probe](const messages::LinkFrame& frame) {
-    const auto& state = frame.state();
-    probe.is_empty = state.stake() != 0 && state.cluster_id() == 0 && state.log_index() == 0;
-  };
-  plan.on_connected = [&probe](auto) { probe.is_listening = true; };
-  actors::link::dial(io, plan, [&io, &probe, on_frame](result<actors::link::connected> made) {
-    if (!made)
-      return;
-    probe.channel = std::make_unique<actors::link::frame_channel>(
-        io, std::move(made->stream), actors::link::frame_limits{},
-        actors::link::frame_channel::needs{on_frame, [](const std::string&) {}});
-    messages::LinkFrame ping;
-    ping.set_ping(true);
-    probe.channel->send(ping);
-  });
-}
-
-// A voter that accepts a connection counts, unless it reports that it has no data.
-bool has_running_quorum(const messages::RaftConfiguration& servers, const std::string& data_dir) {
-  constexpr std::chrono::seconds probe_timeout{2};  // covers one lost SYN
-  const auto own_id = stored_node_id(data_dir);
-  auto plan = probe_plan(data_dir);
-  boost::asio::io_context io;
-  std::list<server_probe> probes;
-  int voters = 0;
-  for (const auto& server : servers.servers()) {
-    voters += server.non_voter() ? 0 : 1;
-    const auto parts = messages::cut_port(server.address());
-    const auto port = messages::parse_port(parts.port.value_or(""));
-    if (server.non_voter() || server.id() == own_id || !port)
-      continue;
-    plan.to = {std::string(parts.host), *port};
-    start_probe(io, plan, probes.emplace_back());
-  }
-  io.run_for(probe_timeout);
-  const auto running = std::ranges::count_if(
-      probes, [](const auto& probe) { return probe.is_listening && !probe.is_empty; });
-  return 2 * running > voters;
-}
-
 // Opening a damaged log repairs it, so this looks at a copy.
 result<void> preview_recovery(const data_directory& directory, const recover_options& options,
                               const messages::RaftConfiguration& listed, const terminal& with) {
@@ -190,7 +116,8 @@ result<void> preview_recovery(const data_directory& directory, const recover_opt
   if (options.dry_run)
     return {};
   const bool is_complete = has_complete_log(server);
-  if (has_running_quorum(storage::latest_configuration(server), options.path))
+  if (has_running_quorum(storage::latest_configuration(server), options.path,
+                         stored_node_id(options.path)))
     return failure{
         errc::conflict,
         fmt::format("a majority of its servers is running, so a recovery would create a second "
