@@ -241,9 +241,11 @@ def test_containers_with_an_assigned_uid_keep_no_orphans_and_fail_liveness_only_
     kubelet.publish_dns()
     wait_until("readiness", server, client)
     assert (server.volume("data") / "agent").stat().st_uid == ASSIGNED_IDENTITY["runAsUser"]
-    assert all(pod.passes(kind) for _ in range(25) for pod in (server, client) for kind in ("readiness", "liveness"))
-    for pod in (server, client):
-        wait_for_no_orphans(pod)
+    # Each of busybox's `timeout` lingers for up to a second, so 25 probes in a row can exceed the container's limit of tasks.
+    for _ in range(5):
+        assert all(pod.passes(kind) for _ in range(5) for pod in (server, client) for kind in ("readiness", "liveness"))
+        for pod in (server, client):
+            wait_for_no_orphans(pod)
 
     # A hung agent reaps nothing itself. Its client is overloaded by requests that wait for it.
     server.main.signal_program(signal.SIGSTOP)
