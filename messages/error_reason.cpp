@@ -47,8 +47,9 @@ constexpr auto reason_names = std::to_array<std::string_view>({
     "concurrent_change",
     "key_locked",
     "would_empty_prefix",
+    "quota_exceeded",
 });
-static_assert(reason_names[static_cast<std::size_t>(error_reason::would_empty_prefix)] ==
+static_assert(reason_names[static_cast<std::size_t>(error_reason::quota_exceeded)] ==
               reason_names.back());
 
 }  // namespace

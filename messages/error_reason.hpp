@@ -51,6 +51,7 @@ enum class error_reason : std::uint8_t {
   concurrent_change = 36,
   key_locked = 37,
   would_empty_prefix = 38,
+  quota_exceeded = 39,
 };
 
 inline constexpr std::string_view error_reason_header = "X-Troupe-Error-Reason";

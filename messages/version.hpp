@@ -19,7 +19,8 @@ inline constexpr std::string_view troupe_version = "0.14.0";
 //      declares it (storage/*/commands.hpp, tables.hpp, messages/config_entry/kinds/)
 //   8: whatever declares it
 //   9: Command.kv_apply, kv_tracking, kv_history_trim and author; the tables of KV history
-inline constexpr unsigned log_vocabulary = 9;
+//  10: Command.kv_quota and its table; history leaves out the delete of a very large tree
+inline constexpr unsigned log_vocabulary = 10;
 
 // What clients are told: they choose by it what they may send.
 inline constexpr std::string_view consul_version = "1.22.7";

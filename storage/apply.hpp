@@ -12,9 +12,11 @@
 #include <string>
 
 #include "messages/proposal.pb.h"
+#include "messages/result.hpp"
 #include "storage/catalog/catalog_counts.hpp"
 #include "storage/catalog/followed_catalog.hpp"
 #include "storage/change_set.hpp"
+#include "storage/kv/tombstone_reap.hpp"
 #include "storage/kv_history/pending_change.hpp"
 #include "storage/tables.hpp"
 
@@ -73,6 +75,7 @@ class apply_context {
 
   catalog_counts& counts() { return counts_; }
   pending_kv_change& kv_change() { return kv_change_; }
+  std::optional<tombstone_reap>& unfinished_reap() { return unfinished_reap_; }
 
   // Rows of index_table; written once a batch, by finish().
   void bump(const std::string& index_name) { indexes_[index_name] = log_index_; }
@@ -117,6 +120,7 @@ class apply_context {
   std::map<std::string, std::optional<std::uint64_t>> indexes_;
   catalog_counts counts_;
   pending_kv_change kv_change_;
+  std::optional<tombstone_reap> unfinished_reap_;
 };
 
 // What a feature declares for each payload of Command, in its commands.hpp. Without it, or without
@@ -148,6 +152,12 @@ inline messages::CommandResult refused(std::string why) {
   messages::CommandResult result;
   result.set_error(std::move(why));
   return result;
+}
+inline messages::CommandResult refused_with_code(const messages::failure& why) {
+  auto outcome = refused(why.detail);
+  outcome.set_code(static_cast<std::uint32_t>(why.code));
+  outcome.set_reason(static_cast<std::uint32_t>(why.reason));
+  return outcome;
 }
 
 }  // namespace troupe::storage

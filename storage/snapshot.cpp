@@ -11,6 +11,7 @@
 #include <fcntl.h>
 #include <lmdb.h>
 #include <openssl/evp.h>
+#include <sys/file.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
@@ -107,7 +108,100 @@ std::optional<log_position> position_in_name(const std::string& name, std::strin
   return position;
 }
 
+bool is_pinned(const std::filesystem::path& file) {
+  const owned_descriptor opened(::open(file.c_str(), O_RDONLY | O_CLOEXEC));
+  return opened.valid() && ::flock(opened.value(), LOCK_EX | LOCK_NB) != 0 && errno == EWOULDBLOCK;
+}
+
+// A file that stays costs only its space.
+void remove_snapshot(const std::filesystem::path& file, bool also_pinned) {
+  std::error_code ignored;
+  if (is_pinned(file)) {
+    if (!also_pinned)
+      return;
+    if (std::filesystem::hard_link_count(file, ignored) == 1)  // else it is someone's backup too
+      std::filesystem::resize_file(file, 0, ignored);
+  }
+  std::filesystem::remove(file, ignored);
+}
+
+// Replaces the set of tables that no reader sees. LMDB holds all that a transaction writes in the
+// heap, and never frees that memory, so this commits often.
+result<void> stage_tables(const read_transaction& from, environment& into) {
+  constexpr std::size_t commit_bytes = std::size_t{1} << 20U;
+  constexpr std::size_t row_overhead = 16;
+  std::optional<write_transaction> txn;
+  result<void> outcome;
+  std::size_t bytes = 0;
+  const auto begin = [&] {
+    auto opened = write_transaction::open(into);
+    if (opened)
+      txn.emplace(std::move(*opened)).change_tables();
+    else
+      outcome = opened.error();
+  };
+  const auto commit = [&] {
+    txn->change_tables();
+    outcome = txn->commit();
+    txn.reset();
+    bytes = 0;
+  };
+  begin();
+  if (txn)
+    clear_tables(*txn);
+  for (std::size_t slot = meta_table::slot + 1; slot < state_tables.size(); ++slot) {
+    from.for_each_stored(slot, [&](std::string_view key, std::string_view value) {
+      if (outcome && !txn)
+        begin();
+      if (!outcome)
+        return;
+      txn->append_stored(slot, key, value);
+      bytes += key.size() + value.size() + row_overhead;
+      if (bytes >= commit_bytes)
+        commit();
+    });
+  }
+  if (txn)
+    commit();
+  return from.failed() ? result<void>(*from.failed()) : outcome;
+}
+
+result<void> use_staged_tables(const read_transaction& from, environment& into,
+                               const std::function<void(write_transaction&)>& before_visible) {
+  auto txn = write_transaction::open(into);
+  if (!txn)
+    return txn.error();
+  txn->clear(meta_table::slot);
+  from.for_each_stored(meta_table::slot, [&](std::string_view key, std::string_view value) {
+    txn->append_stored(meta_table::slot, key, value);
+  });
+  if (from.failed())
+    return *from.failed();
+  clear_tables(*txn);
+  txn->change_tables();
+  write_tables_in_use(*txn);
+  before_visible(*txn);
+  return txn->commit();
+}
+
+result<void> read_snapshot(const std::filesystem::path& file,
+                           const std::function<result<void>(read_transaction&)>& read) {
+  const auto env = open_file(file);
+  if (!env)
+    return env.error();
+  auto txn = read_transaction::open(**env);
+  if (!txn)
+    return txn.error();
+  if (auto known = check_state_format(*txn, file); !known)
+    return known;
+  return read(*txn);
+}
+
 }  // namespace
+
+void pin_snapshot(int descriptor) {
+  ::flock(descriptor, LOCK_SH);
+}
 
 result<snapshot_store> snapshot_store::open(const data_directory& directory) {
   std::error_code error;
@@ -210,9 +304,33 @@ result<void> snapshot_store::settle(log_index log_cut) const {
 
 void snapshot_store::remove_old() const {
   const auto all = list();
-  std::error_code ignored;  // a file that stays costs only its space
   for (std::size_t i = snapshots_kept; i < all.size(); ++i)
-    std::filesystem::remove(all[i].path, ignored);
+    remove_snapshot(all[i].path, false);
+}
+
+void snapshot_store::remove_before(log_index index, bool also_pinned) const {
+  for (const auto& each : list()) {
+    if (each.position.index < index)
+      remove_snapshot(each.path, also_pinned);
+  }
+}
+
+snapshot_bytes snapshot_store::bytes_beside(log_index index) const {
+  snapshot_bytes found;
+  std::error_code error;
+  for (const auto& entry : std::filesystem::directory_iterator(directory_, error)) {
+    const auto position = position_in_name(entry.path().filename().string(), kept);
+    const auto bytes = entry.file_size(error);
+    if (error || entry.path().extension() == ".damaged")
+      continue;
+    if (!position || position->index > index)
+      found.partial += bytes;
+    else if (position->index == index)
+      found.own += bytes;
+    else
+      (is_pinned(entry.path()) ? found.pinned : found.older) += bytes;
+  }
+  return found;
 }
 
 std::vector<snapshot_file> snapshot_store::list() const {
@@ -293,30 +411,29 @@ result<void> verify_snapshot(const std::filesystem::path& file) {
   return {};
 }
 
-result<void> load_snapshot(const std::filesystem::path& file, write_transaction& into) {
-  auto env = open_file(file);
-  if (!env)
-    return env.error();
-  auto txn = read_transaction::open(**env);
-  if (!txn)
-    return txn.error();
-  if (auto known = check_state_format(*txn, file); !known)
-    return known.error();
-  // Those that are not in use, too: a restore may be under way.
-  for (const std::size_t first : {meta_table::slot, meta_table::slot + 1}) {
-    for (std::size_t slot = first; slot < state_tables.size(); ++slot) {
-      into.clear(slot);
-      txn->for_each_stored(slot, [&](std::string_view key, std::string_view value) {
-        into.append_stored(slot, key, value);
-      });
-    }
-    txn->change_tables();
-    into.change_tables();
-  }
-  write_tables_in_use(into);
-  if (txn->failed())
-    return *txn->failed();
-  return into.failed() ? result<void>(*into.failed()) : result<void>();
+result<void> copy_snapshot(const std::filesystem::path& file, const std::filesystem::path& to) {
+  return read_snapshot(file, [&](const read_transaction& /*txn*/) -> result<void> {
+    std::error_code error;
+    std::filesystem::create_directories(to.parent_path(), error);
+    if (!error)
+      std::filesystem::copy_file(file, to, error);
+    const auto bytes = error ? 0 : std::filesystem::file_size(to, error);
+    if (!error)
+      std::filesystem::resize_file(to, bytes - footer_bytes, error);
+    return error ? file_failure(error.value(), "writing", to) : result<void>();
+  });
+}
+
+result<void> load_snapshot(const std::filesystem::path& file, environment& into,
+                           const std::function<void(write_transaction&)>& before_visible) {
+  return read_snapshot(file, [&](read_transaction& from) {
+    if (auto staged = stage_tables(from, into); !staged)
+      return staged;
+    if (auto used = use_staged_tables(from, into, before_visible); !used)
+      return used;
+    from.change_tables();  // an operator's restore may be under way
+    return stage_tables(from, into);
+  });
 }
 
 }  // namespace troupe::storage

@@ -1,12 +1,13 @@
 // Durable copies of the state at one moment. A snapshot is a file
 // snapshots/<index>-<term>.snapshot: a compacted LMDB file and behind it a footer with its length
 // and its SHA-256. It is whole or it is not there: written under another name, synced, renamed. The
-// newest two are kept.
+// newest two are kept, and any that is being sent.
 #pragma once
 
 #include <cstddef>
 #include <cstdint>
 #include <filesystem>
+#include <functional>
 #include <optional>
 #include <string>
 #include <vector>
@@ -25,6 +26,17 @@ struct snapshot_file {
   log_position position;    // the last entry applied in it
   std::uint64_t bytes = 0;  // of the whole file
 };
+
+// The bytes in snapshots/, beside one snapshot.
+struct snapshot_bytes {
+  std::uint64_t own = 0;
+  std::uint64_t older = 0;    // that can be removed
+  std::uint64_t pinned = 0;   // older, and being sent
+  std::uint64_t partial = 0;  // being taken or received
+};
+
+// Keeps a snapshot from being removed, until the descriptor is closed.
+void pin_snapshot(int descriptor);
 
 class snapshot_store {
  public:
@@ -50,6 +62,9 @@ class snapshot_store {
   messages::result<void> check_readable() const;
   // Renames a damaged one, so that it is not listed any more.
   void set_aside(const snapshot_file& damaged_file) const;
+  snapshot_bytes bytes_beside(messages::log_index index) const;
+  // `also_pinned` empties those that are being sent, which frees their space at once.
+  void remove_before(messages::log_index index, bool also_pinned) const;
   // Where a file that is being received may be written.
   std::filesystem::path receiving_path() const { return directory_ / "received.tmp"; }
 
@@ -68,7 +83,13 @@ messages::result<std::string> file_digest(const std::filesystem::path& file);
 
 // Fails with errc::corrupt if the file is not what was written, naming it.
 messages::result<void> verify_snapshot(const std::filesystem::path& file);
-// Replaces every row of the state by the snapshot's. The file must have been verified.
-messages::result<void> load_snapshot(const std::filesystem::path& file, write_transaction& into);
+// The next two need a verified file, and their memory does not grow with it.
+// Makes an LMDB file of it.
+messages::result<void> copy_snapshot(const std::filesystem::path& file,
+                                     const std::filesystem::path& to);
+// Replaces every row of an open state by the snapshot's. Readers see the change at one commit, in
+// whose transaction `before_visible` runs.
+messages::result<void> load_snapshot(const std::filesystem::path& file, environment& into,
+                                     const std::function<void(write_transaction&)>& before_visible);
 
 }  // namespace troupe::storage

@@ -21,6 +21,7 @@
 #include "storage/data_dir/disk_reserve.hpp"
 #include "storage/data_dir/remedy.hpp"
 #include "storage/kv_history/record_change.hpp"
+#include "storage/lmdb/free_pages.hpp"
 #include "storage/log_command.hpp"
 #include "storage/meta.hpp"
 #include "storage/state_migration.hpp"
@@ -128,8 +129,13 @@ result<std::unique_ptr<state_machine>> state_machine::open(const data_directory&
     return matched.error();
   auto& report = machine->report_;
   if (!report.rebuilt) {  // the next crash would need it
-    machine->snapshots_.newest_valid(report.rejected);
+    if (const auto newest = machine->snapshots_.newest_valid(report.rejected))
+      report.intact_snapshot = newest->position.index;
     report.needs_snapshot = !report.rejected.empty();
+    if (auto shortened = machine->shorten_file(directory, options); !shortened)
+      return shortened.error();
+  } else {
+    report.intact_snapshot = report.restored_from.index;
   }
   // From here on commits are not synced.
   if (auto marked = machine->mark_in_use(log); !marked)
@@ -170,9 +176,36 @@ result<void> state_machine::open_state(const data_directory& directory,
   }
   if (auto discarded = discard_state(directory); !discarded)
     return discarded;
-  if (auto opened = open_environment(directory, options); !opened)
-    return opened;
-  return rebuild();
+  return rebuild(directory, options);
+}
+
+// Holes free the space while the server runs, but not on every file system, and they leave the
+// length that a hash and a backup read.
+result<void> state_machine::shorten_file(const data_directory& directory,
+                                         const state_machine_options& options) {
+  constexpr std::uint64_t tolerated_bytes = std::uint64_t{4} << 20U;
+  const auto used = footprint();
+  if (!used)
+    return used.error();
+  const auto file = env_->path();
+  const auto copy = directory.state() / "data.tmp";
+  std::error_code error;
+  const auto length = std::filesystem::file_size(file, error);
+  if (error || length <= (2 * (used->tables + used->staged)) + tolerated_bytes)
+    return {};
+  // After a crash from here on, the folder is discarded with the copy.
+  if (auto marked = write_checked_file(marker_, mark_fields(mark_)); !marked)
+    return marked;
+  const owned_descriptor out(::open(copy.c_str(), O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0600));
+  if (!out.valid() || !env_->copy_to(out.value())) {  // without room, the file stays as it is
+    std::filesystem::remove(copy, error);
+    return {};
+  }
+  env_.reset();
+  std::filesystem::rename(copy, file, error);
+  if (error)
+    return file_failure(error.value(), "writing", file);
+  return open_environment(directory, options);
 }
 
 // False: it was not closed cleanly. Fails with errc::corrupt if it has changed since.
@@ -225,12 +258,19 @@ result<void> state_machine::discard_state(const data_directory& directory) {
   return {};
 }
 
-result<void> state_machine::rebuild() {
+result<void> state_machine::rebuild(const data_directory& directory,
+                                    const state_machine_options& options) {
   report_.rebuilt = true;
-  if (const auto snapshot = snapshots_.newest_valid(report_.rejected)) {
+  const auto snapshot = snapshots_.newest_valid(report_.rejected);
+  if (snapshot) {
     report_.restored_from = snapshot->position;
-    return load(*snapshot);
+    if (auto copied = copy_snapshot(snapshot->path, directory.state() / "data.mdb"); !copied)
+      return copied;
   }
+  if (auto opened = open_environment(directory, options); !opened)
+    return opened;
+  if (snapshot)
+    return read_meta();
   auto txn = write_transaction::open(*env_);
   if (!txn)
     return txn.error();
@@ -276,17 +316,13 @@ result<void> state_machine::match_with(const log_view& log) {
 }
 
 result<void> state_machine::load(const snapshot_file& snapshot) {
-  auto txn = write_transaction::open(*env_);
-  if (!txn)
-    return txn.error();
-  if (auto loaded = load_snapshot(snapshot.path, *txn); !loaded)
-    return loaded.error();
-  migrate(*txn);  // before any reader sees it
-  note_untracked_writes(*txn);
-  report_policy(read_policy_index(*txn));
-  if (auto committed = txn->commit(); !committed)
-    return committed.error();
-  return read_meta();
+  const std::lock_guard lock(installing_);
+  const auto loaded = load_snapshot(snapshot.path, *env_, [this](write_transaction& txn) {
+    migrate(txn);
+    note_untracked_writes(txn);
+    report_policy(read_policy_index(txn));
+  });
+  return loaded ? read_meta() : loaded;
 }
 
 // Another version has written the state.
@@ -378,7 +414,21 @@ result<applied_batch> state_machine::apply(entry_list entries, log_index awaited
     configuration_.ParseFromString(configuration->data());
     configuration_index_ = {configuration->index()};
   }
+  if (batch.unfinished_reap())
+    finish_reap(*batch.unfinished_reap());
   return out;
+}
+
+// If a commit fails, the next reap removes the rest.
+void state_machine::finish_reap(tombstone_reap reap) {
+  for (bool has_more = true; has_more;) {
+    auto txn = write_transaction::open(*env_);
+    if (!txn)
+      return;
+    has_more = reap.erase_some(*txn);
+    if (!txn->commit())
+      return;
+  }
 }
 
 result<void> state_machine::replay(const log_view& log, log_index last) {
@@ -420,13 +470,32 @@ void state_machine::report_policy(std::uint64_t index) const {
 // -- snapshots -----------------------------------------------------------------------
 
 result<snapshot_file> state_machine::take_snapshot() const {
+  const std::lock_guard lock(installing_);
   return snapshots_.take(*env_);
+}
+
+result<state_footprint> state_machine::footprint() const {
+  auto txn = read_transaction::open(*env_);
+  if (!txn)
+    return txn.error();
+  state_footprint found{.tables = bytes_of_tables(*txn), .file = allocated_bytes(*env_)};
+  if (txn->contains<meta_table>(meta_rows::restore)) {
+    txn->change_tables();
+    found.staged = bytes_of_tables(*txn);
+  }
+  return txn->failed() ? result<state_footprint>(*txn->failed()) : found;
+}
+
+result<std::uint64_t> state_machine::release_free_pages(std::uint64_t first_page) const {
+  return storage::release_free_pages(*env_, first_page);
 }
 
 result<change_set> state_machine::restore(const snapshot_file& snapshot) {
   const auto kept = snapshots_.promote(snapshot);
   if (!kept)
     return kept.error();
+  // The log no longer follows them, and the new tables need their space.
+  snapshots_.remove_before(kept->position.index, true);
   if (auto loaded = process_disk_reserve().retry_while_full([&] { return load(*kept); }); !loaded) {
     sound_ = false;
     return loaded.error();

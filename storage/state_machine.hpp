@@ -10,6 +10,7 @@
 #include <cstdint>
 #include <functional>
 #include <memory>
+#include <mutex>
 #include <optional>
 #include <string>
 #include <utility>
@@ -21,6 +22,7 @@
 #include "storage/change_set.hpp"
 #include "storage/data_dir/commit_mark.hpp"
 #include "storage/data_dir/data_directory.hpp"
+#include "storage/kv/tombstone_reap.hpp"
 #include "storage/log/entry_list.hpp"
 #include "storage/log/raft_log.hpp"
 #include "storage/snapshot.hpp"
@@ -28,7 +30,7 @@
 namespace troupe::storage {
 
 // The newest LogEntry.format that this version understands.
-inline constexpr std::uint32_t log_entry_format = 2;
+inline constexpr std::uint32_t log_entry_format = 3;
 
 struct state_machine_options {
   std::size_t map_bytes = messages::limits::state_map_bytes;
@@ -38,8 +40,16 @@ struct state_machine_options {
 struct opening_report {
   bool rebuilt = false;        // state/ was not believed
   log_position restored_from;  // with rebuilt: the snapshot taken; 0: none, all of the log follows
-  std::vector<std::string> rejected;  // files that are damaged, each with why
-  bool needs_snapshot = false;        // the state is sound, and the newest snapshot is not
+  std::vector<std::string> rejected;    // files that are damaged, each with why
+  bool needs_snapshot = false;          // the state is sound, and the newest snapshot is not
+  messages::log_index intact_snapshot;  // the newest that was verified; 0: none
+};
+
+// In bytes.
+struct state_footprint {
+  std::uint64_t tables = 0;  // the pages of those in use
+  std::uint64_t staged = 0;  // of a restore under way
+  std::uint64_t file = 0;    // with free pages, but without holes
 };
 
 struct applied_batch {
@@ -97,6 +107,10 @@ class state_machine {
   // raft_log::reset_to(), then this.
   messages::result<change_set> restore(const snapshot_file& snapshot);
 
+  // The next two are for any thread. See lmdb/free_pages.hpp.
+  messages::result<state_footprint> footprint() const;
+  messages::result<std::uint64_t> release_free_pages(std::uint64_t first_page) const;
+
   const snapshot_store& snapshots() const { return snapshots_; }
   // For read transactions, from any thread.
   const environment& state() const { return *env_; }
@@ -111,18 +125,23 @@ class state_machine {
                                           const state_machine_options& options);
   messages::result<bool> verify_closed_state(const data_directory& directory);
   messages::result<void> discard_state(const data_directory& directory);
-  messages::result<void> rebuild();
+  messages::result<void> rebuild(const data_directory& directory,
+                                 const state_machine_options& options);
+  messages::result<void> shorten_file(const data_directory& directory,
+                                      const state_machine_options& options);
   messages::result<void> match_with(const log_view& log);
   messages::result<void> load(const snapshot_file& snapshot);
   messages::result<void> read_meta();
   messages::result<void> bring_up_to_date();
   messages::result<void> mark_in_use(const log_view& log);
+  void finish_reap(tombstone_reap reap);
   messages::result<void> advance_mark(log_position reached);
   void report_policy(std::uint64_t index) const;
 
   std::filesystem::path marker_;
   snapshot_store snapshots_;
   std::unique_ptr<environment> env_;
+  mutable std::mutex installing_;  // a snapshot must not copy half of an installation
   log_position applied_;
   std::uint64_t index_lead_ = 0;  // see meta_rows
   messages::RaftConfiguration configuration_;

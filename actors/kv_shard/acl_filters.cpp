@@ -38,4 +38,10 @@ bool leave_visible(const caller& who, m::KvTrackings& response) {
   });
 }
 
+bool leave_visible(const caller& who, m::KvQuotas& response) {
+  return reads::keep_if(*response.mutable_quotas(), [&](const auto& row) {
+    return may_read(who, resource::operator_, {}) || may_read(who, resource::key, row.prefix());
+  });
+}
+
 }  // namespace troupe::actors

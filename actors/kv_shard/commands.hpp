@@ -33,6 +33,13 @@ struct command_rule<m::KvTrackingWrite> {
 };
 
 template <>
+struct command_rule<m::KvQuotaWrite> {
+  static m::result<void> validate(m::KvQuotaWrite& command, const router::settling& here);
+  static m::result<void> permit(const m::KvQuotaWrite& command, const m::RequestContext& context,
+                                const asking& who);
+};
+
+template <>
 struct command_rule<m::KvHistoryTrim> : for_servers_only {};
 
 }  // namespace troupe::actors

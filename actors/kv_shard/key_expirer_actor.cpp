@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <optional>
 #include <utility>
+#include <vector>
 
 #include <caf/actor_clock.hpp>
 #include <caf/stateful_actor.hpp>
@@ -17,6 +18,7 @@
 #include "actors/runtime/state_changes.hpp"
 #include "actors/telemetry/log.hpp"
 #include "messages/command.pb.h"
+#include "messages/go_compat/go_quote.hpp"
 #include "messages/kv/kv_change.hpp"
 #include "messages/limits/kv.hpp"
 #include "storage/change_set.hpp"
@@ -89,26 +91,43 @@ class key_expirer_state {
     const auto unix_now = needs_.unix_now_ns();
     storage::ended_keys ended;
     std::int64_t trim_at = 0;
+    std::vector<m::KvTrackingWrite> purges;
     auto found = storage::checked_read(*needs_.state, [&](const auto& txn) {
       trim_at = storage::next_history_trim(txn);
+      // Otherwise the delete of a tracked tree would free nothing.
+      if (needs_.space != nullptr && needs_.space->is_nearly_full())
+        purges = storage::oversized_history_purges(txn);
       return storage::read_ended_keys(txn, unix_now, m::limits::key_ends_at_once);
     });
     if (found) {
       ended = *std::move(found);
     } else {
+      purges.clear();
       log::error("kv: failed to read expired keys: {}", found.error().detail);
       ended.next = unix_now + nanoseconds(m::limits::key_end_retry_max).count();
     }
     const bool trims = found && trim_at != 0 && trim_at <= unix_now;
     if (trim_at > unix_now && (ended.next == 0 || trim_at < ended.next))
       ended.next = trim_at;
-    core_.found(ended.keys.size() + (trims ? 1 : 0),
+    core_.found(ended.keys.size() + purges.size() + (trims ? 1 : 0),
                 ended.next == 0 ? std::nullopt : std::optional(nanoseconds(ended.next - unix_now)),
                 now());
     for (auto& each : ended.keys)
       remove(std::move(each));
+    for (auto& each : purges)
+      purge_history(std::move(each));
     if (trims)
       trim_history();
+  }
+
+  void purge_history(m::KvTrackingWrite purge) {
+    log::warn(
+        "kv: the state is nearly full, so a change that exceeds the history's limit is purged: "
+        "prefix={}",
+        m::go_quote(purge.prefix()));
+    auto proposal = as_this_node<m::Propose>();
+    *proposal.mutable_command()->mutable_kv_tracking() = std::move(purge);
+    propose(std::move(proposal));
   }
 
   void trim_history() {

@@ -11,6 +11,7 @@
 #include "actors/kv_shard/interface.hpp"
 #include "actors/raft_peer/interface.hpp"
 #include "actors/runtime/hold_timeout.hpp"
+#include "actors/runtime/state_space.hpp"
 #include "messages/limits.hpp"
 #include "storage/lmdb/environment.hpp"
 
@@ -21,6 +22,7 @@ struct key_expirer_needs {
   raft_peer_actor raft_peer;
   state_machine_actor state_machine;
   std::function<std::int64_t()> unix_now_ns;
+  const state_space* space = nullptr;  // outlives the actor; null: the state has no limit
   std::chrono::nanoseconds hold_timeout = actors::hold_timeout();  // the raft_peer's
 };
 

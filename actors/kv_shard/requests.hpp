@@ -4,6 +4,7 @@
 #include "actors/rpc/request_rule.hpp"
 #include "messages/kv/kv.pb.h"
 #include "messages/kv/kv_history.pb.h"
+#include "messages/kv/kv_quota.pb.h"
 
 namespace troupe::actors {
 
@@ -79,10 +80,14 @@ struct rule<m::KvValuesQuery> : answered<m::KvValues, answerer::kv_shard>, reads
 template <>
 struct rule<m::KvTrackingsQuery> : answered<m::KvTrackings, answerer::kv_shard>,
                                    shows_what_may_be_seen {};
+template <>
+struct rule<m::KvQuotasQuery> : answered<m::KvQuotas, answerer::kv_shard>,
+                                shows_what_may_be_seen {};
 
 using kv_shard_requests =
     request_list<m::KvGet, m::KvList, m::KvKeys, m::KvChangesQuery, m::KvNewsQuery, m::KvPlanQuery,
-                 m::KvHistoryQuery, m::KvDiffQuery, m::KvValuesQuery, m::KvTrackingsQuery>;
+                 m::KvHistoryQuery, m::KvDiffQuery, m::KvValuesQuery, m::KvTrackingsQuery,
+                 m::KvQuotasQuery>;
 
 // ACL filters: see blocking_query/visible.hpp.
 bool leave_visible(const caller& who, m::KvEntries& answer);
@@ -90,5 +95,6 @@ bool leave_visible(const caller& who, m::KvKeyNames& answer);
 bool leave_visible(const caller& who, m::KvChanges& answer);
 bool leave_visible(const caller& who, m::KvNews& answer);
 bool leave_visible(const caller& who, m::KvTrackings& response);
+bool leave_visible(const caller& who, m::KvQuotas& response);
 
 }  // namespace troupe::actors

@@ -1,6 +1,7 @@
 // Registers the requests of the key/value store.
 #include "actors/kv_shard/history_queries.hpp"
 #include "actors/kv_shard/kv_queries.hpp"
+#include "actors/kv_shard/quotas.hpp"
 #include "actors/kv_shard/requests.hpp"
 #include "actors/rpc/request_types.hpp"
 

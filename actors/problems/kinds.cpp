@@ -49,6 +49,13 @@ constexpr kind kinds[] = {
      "See recovery.md#expired-certificates.", 5s},
     {"upgrade", operators, "Some features of the new version are unavailable",
      "Run `troupe operator upgrade status`, upgrade the remaining servers, then finalize."},
+    {"state_size", operators, "At the limit, writes that add keys or catalog entries are refused",
+     "Delete data, or add disk space. See troubleshooting.md#a-disk-is-full."},
+    {"kv_quota", everyone, "Writes that would exceed it are refused",
+     "Delete keys, or raise it with `troupe kv quota{} -bytes=SIZE -keys=N`."},
+    {"instance_quota", catalog, "Instances beyond the limit are not registered in the catalog",
+     "Look for leaked instances with `troupe catalog instances -service{}`, or raise "
+     "limits.instances_per_service on the servers."},
     {"node_down", catalog, no_instances,
      "Start the agent, or open its gossip port. If it is gone for good, start a replacement or run "
      "`troupe force-leave{}`."},
@@ -109,7 +116,8 @@ constexpr kind kinds[] = {
      10s},
     {"disk_full", agent,
      "Without a quorum that has space, only deletes and health updates are written",
-     "Free or add space for its data directory. See troubleshooting.md#a-disk-is-full."},
+     "Delete data, or free or add space for its data directory. See "
+     "troubleshooting.md#a-disk-is-full."},
     {"external_checker", agent, "Without a checker, external checks have no current status",
      "Set external_checks.enabled on all servers, and check this agent's token. See "
      "services.md#when-external-checks-do-not-run."},
@@ -249,6 +257,8 @@ constexpr std::pair<std::string_view, std::string_view> remedies[] = {
     {"service_token",
      "Register it again with a valid token that has service:write. See "
      "acls.md#registering-services."},
+    {"state_setting",
+     "Delete data, or raise limits.state_size_mb on the servers. See production.md#set-quotas."},
     {"stray_recovery",
      "To keep the cluster that kept running, run `troupe operator cluster accept` on{}, which "
      "first lists what the recovered one would lose. See troubleshooting.md#two-clusters."},
@@ -332,6 +342,8 @@ bool is_visible(const m::Problem& problem, const may_read& may) {
   if (((rule == operators || rule == agent_log) && !may(resource::operator_, {})) ||
       (rule == peering && !may(resource::peering, {})))
     return false;
+  if (problem.kind() == "kv_quota")
+    return may(resource::operator_, {}) || may(resource::key, problem.subject());
   if (problem.kind() == "traffic" && !may(resource::intention, problem.service()))
     return false;
   if (problem.kind() == "upstream" &&

@@ -14,6 +14,7 @@
 #include "actors/problems/check_reader.hpp"
 #include "actors/problems/lost_services.hpp"
 #include "actors/problems/problem_list.hpp"
+#include "actors/problems/quota_reader.hpp"
 #include "actors/problems/sync_reader.hpp"
 #include "actors/runtime/errors.hpp"
 #include "actors/runtime/outside.hpp"
@@ -95,7 +96,8 @@ class list_state {
     if (!who)
       return to_caf(who.error());
     refresh();
-    auto list = reads_everything(*who) ? whole_ : restricted_list(*who);
+    const bool may_read_prefixes = !quotas_.names_prefixes() || reads_all(*who, resource::key);
+    auto list = may_read_prefixes && reads_everything(*who) ? whole_ : restricted_list(*who);
     list.mutable_sources(0)->set_checked_at(checked_at_.count());
     if (needs_.datacenters) {
       for (auto& each : needs_.datacenters())
@@ -116,8 +118,10 @@ class list_state {
   void refresh() {
     const moment now{self_->clock().now(), unix_time(unix_now_ns())};
     // Not counted toward the rest, or a burst of registrations would delay the list.
-    if (const auto txn = storage::read_transaction::open(*needs_.state))
+    if (const auto txn = storage::read_transaction::open(*needs_.state)) {
       reader_.follow(*txn, now.wall);
+      is_changed_ |= quotas_.update(*txn, needs_.leads->space(), now.steady, now.wall);
+    }
     const auto began = thread_cpu_time();
     const bool may_read_state = now.steady >= rests_until_;
     if (may_read_state)
@@ -184,6 +188,10 @@ class list_state {
     auto found = group_checks(checks_, may, reads_all(who, resource::node));
     auto others = lost_.apply(monitored_);
     std::ranges::copy(stalled_syncs_, std::back_inserter(others));
+    const auto may_read_prefix = [&](std::string_view prefix) {
+      return !who || who->may.allow_under(resource::key, prefix, access::read);
+    };
+    std::ranges::move(quotas_.problems(may_read_prefix), std::back_inserter(others));
     for (auto& each : others) {
       if (is_visible(each, may))
         found.problems.push_back(std::move(each));
@@ -217,6 +225,7 @@ class list_state {
   bool is_current_ = false;  // this server's state follows a leader
   sync_heartbeats syncs_;
   problem_set stalled_syncs_;
+  quota_reader quotas_;
   lost_services lost_;
   bool has_new_reports_ = false;  // since lost_ was updated
   check_reader reader_;

@@ -25,7 +25,11 @@ using state_machine_actor =
 
 // What the raft_peer asks of it besides: log and state become what the received snapshot holds.
 using installing_state_machine_actor =
-    state_machine_actor::extend<caf::replies_to<m::InstallReceived>::with<m::SnapshotInstalled>>;
+    state_machine_actor::extend<caf::replies_to<m::InstallReceived>::with<m::SnapshotInstalled>,
+                                // Before a log write that the volume may have no room for.
+                                caf::replies_to<m::AwaitSpace>::with<m::SpaceReviewed>,
+                                // INTERNAL: it is time to measure the volume.
+                                caf::reacts_to<m::RaftTick>>;
 
 // What a raft_peer takes from other nodes, by a link. Commands are none of it: they come to a
 // router, which looks at what is asked and by whom.

@@ -10,6 +10,7 @@
 
 #include "actors/raft_peer/interface.hpp"
 #include "actors/raft_peer/snapshot_rules.hpp"
+#include "actors/runtime/state_space.hpp"
 #include "storage/log/raft_log.hpp"
 
 namespace troupe::actors::raft {
@@ -20,7 +21,8 @@ struct log_writer_state {
   explicit log_writer_state(pointer self) : self_(self) {}
 
   log_writer_actor::behavior_type start(std::shared_ptr<storage::raft_log> log,
-                                        std::shared_ptr<const current_snapshot_rules> rules);
+                                        std::shared_ptr<const current_snapshot_rules> rules,
+                                        const state_space& space);
 
   static inline const char* name = "log_writer";
 
@@ -32,13 +34,15 @@ struct log_writer_state {
   pointer self_;
   std::shared_ptr<storage::raft_log> log_;
   std::shared_ptr<const current_snapshot_rules> rules_;
-  std::uint64_t needed_from_ = 0;     // as of the last write
-  std::vector<m::LogEntry> entries_;  // of the write under way
+  const state_space* space_ = nullptr;  // outlives the actor
+  std::uint64_t needed_from_ = 0;       // as of the last write
+  std::vector<m::LogEntry> entries_;    // of the write under way
 };
 
 // To be spawned on a thread of its own.
 log_writer_actor::behavior_type log_writer(log_writer_state::pointer self,
                                            std::shared_ptr<storage::raft_log> log,
-                                           std::shared_ptr<const current_snapshot_rules> rules);
+                                           std::shared_ptr<const current_snapshot_rules> rules,
+                                           const state_space& space);
 
 }  // namespace troupe::actors::raft

@@ -81,7 +81,17 @@ void publish_opened_state(const raft_group_needs& needs, time_point current_at) 
                       !needs.options.served_newer_state &&
                       !needs.storage.log->hard_state().refilling());
   shared.set_facts(machine.facts());
+  publish_kv_quotas(machine, shared.space());
   machine.observe_policy([&shared](std::uint64_t index) { shared.set_policy_index(index); });
+}
+
+std::optional<space_keeper::dependencies> volume_of(const raft_group_needs& needs) {
+  if (needs.data_dir.empty())
+    return std::nullopt;
+  return space_keeper::dependencies{.directory = needs.data_dir,
+                                    .machine = needs.storage.machine,
+                                    .log = needs.storage.log->reader(),
+                                    .space = &needs.shared->space()};
 }
 
 }  // namespace
@@ -107,8 +117,9 @@ messages::result<raft_group> spawn_raft_group(caf::actor_system& system, raft_gr
   raft_group group;
   auto& threads = *needs.threads;
   group.log_writer = spawn_on<log_writer_actor, log_writer_state>(
-      system, threads, [log = needs.storage.log, rules = needs.rules](auto* self) {
-        return log_writer(self, log, rules);
+      system, threads,
+      [log = needs.storage.log, rules = needs.rules, shared = needs.shared](auto* self) {
+        return log_writer(self, log, rules, shared->space());
       });
   const auto awaited = std::make_shared<awaited_results>();
   const auto checks = std::make_shared<state_checks>();
@@ -125,13 +136,15 @@ messages::result<raft_group> spawn_raft_group(caf::actor_system& system, raft_gr
                                           .catalog_followers = needs.catalog_followers,
                                           .access_changed = needs.access_changed,
                                           .lines = timeline_lines(told_before(needs.storage)),
-                                          .checks = checks};
+                                          .checks = checks,
+                                          .volume = volume_of(needs)};
   const auto machine_actor = spawn_on<installing_state_machine_actor, state_machine_state>(
       system, threads, [machine_needs](auto* self) { return state_machine(self, machine_needs); });
   group.state_machine = machine_actor;
   auto peer_needs = std::make_shared<raft_peer_needs>(raft_peer_needs{
       .options = std::move(needs.options),
       .log = needs.storage.log->reader(),
+      .machine = needs.storage.machine,
       .random_seed = needs.random_seed,
       .log_writer = group.log_writer,
       .state_machine = machine_actor,

@@ -2,6 +2,7 @@
 #pragma once
 
 #include <cstdint>
+#include <filesystem>
 #include <functional>
 #include <memory>
 #include <optional>
@@ -43,6 +44,7 @@ struct raft_threads : handoff_pool {
 struct raft_group_needs {
   handoff_pool* threads = nullptr;  // outlives the actors
   raft_storage storage;
+  std::filesystem::path data_dir;  // empty: its volume is not watched
   // `configuration`: the servers of the first start; what the state recorded since takes its place.
   raft_options options;
   std::uint64_t random_seed = 0;           // differs from server to server

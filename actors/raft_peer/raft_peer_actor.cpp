@@ -12,6 +12,7 @@
 #include <caf/typed_event_based_actor.hpp>
 
 #include "actors/raft_peer/catch_up_log.hpp"
+#include "actors/raft_peer/space_core.hpp"
 #include "actors/runtime/conditions.hpp"
 #include "actors/runtime/fatal.hpp"
 #include "actors/runtime/next_tick.hpp"
@@ -284,6 +285,34 @@ void raft_peer_state::write(raft_output&& output) {
   }
   writing_ = true;
   writing_since_ = now();
+  std::int64_t space = 0;
+  for (const auto& entry : output.appended)
+    space += space_per_logged_byte * std::ssize(entry.data());
+  if (space == 0 || needs_->shared->space().credit.fetch_sub(space) >= space)
+    append(std::move(output));
+  else
+    append_once_it_fits(std::make_shared<raft_output>(std::move(output)), space);
+}
+
+// If it took the room of the next snapshot, the log could never be cut again. It is written anyway
+// once nothing is left to reclaim: the leader then admits only what must not be refused.
+void raft_peer_state::append_once_it_fits(const std::shared_ptr<raft_output>& output,
+                                          std::int64_t space) {
+  m::AwaitSpace request;
+  request.set_bytes(static_cast<std::uint64_t>(space));
+  self_->request(needs_->state_machine, caf::infinite, std::move(request))
+      .then(
+          [this, output, space](const m::SpaceReviewed&) {
+            // Entries can be reclaimed only once they are applied.
+            if (needs_->shared->space().credit.fetch_sub(space) < space && applying_)
+              append_once_it_fits(output, space);
+            else
+              append(std::move(*output));
+          },
+          [](const caf::error&) { fatal("the state machine exited unexpectedly"); });
+}
+
+void raft_peer_state::append(raft_output&& output) {
   m::AppendToLog write;
   write.set_needed_from(core_->log_needed_from(now()).value);
   if (output.hard_state)

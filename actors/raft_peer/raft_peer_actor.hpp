@@ -36,6 +36,7 @@ namespace troupe::actors::raft {
 struct raft_peer_needs {
   raft_options options;
   storage::raft_log_reader log;
+  std::shared_ptr<const storage::state_machine> machine;  // only its state is read
   std::uint64_t random_seed = 0;
   log_writer_actor log_writer;
   installing_state_machine_actor state_machine;
@@ -177,6 +178,8 @@ struct raft_peer_state {
   void flush_soon();
   void carry_out();
   void write(raft_output&& output);
+  void append_once_it_fits(const std::shared_ptr<raft_output>& output, std::int64_t space);
+  void append(raft_output&& output);
   void on_written(write_number number, const std::vector<m::RaftMessage>& messages);
   void apply_next();
   void on_applied(const m::Applied& applied);

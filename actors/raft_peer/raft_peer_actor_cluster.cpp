@@ -8,6 +8,7 @@
 #include <caf/typed_event_based_actor.hpp>
 
 #include "actors/raft_peer/raft_peer_actor.hpp"
+#include "actors/raft_peer/write_admission.hpp"
 #include "actors/runtime/conditions.hpp"
 #include "actors/runtime/errors.hpp"
 #include "actors/runtime/seen_state.hpp"
@@ -15,7 +16,6 @@
 #include "messages/cluster/link.pb.h"
 #include "messages/go_compat/go_quote.hpp"
 #include "messages/version.hpp"
-#include "storage/data_dir/disk_reserve.hpp"
 #include "storage/log_command.hpp"
 
 namespace troupe::actors::raft {
@@ -154,7 +154,11 @@ void raft_peer_state::describe_cluster(m::RaftStatus& status) const {
   status.set_generation(needs_->identity.generation);
   status.set_recovery_index(needs_->identity.recovery_index);
   status.set_cluster_id_committed(needs_->checks->committed_cluster_id != 0);
-  status.set_low_on_space(storage::process_disk_reserve().is_low());
+  const auto& space = needs_->shared->space();
+  status.set_low_on_space(is_low_on_space(space));
+  status.set_state_bytes(space.state_bytes);
+  if (const auto limit = space.volume_limit.load(); limit != state_space::unlimited)
+    status.set_state_limit_bytes(limit);
   describe_state(*needs_->shared, *status.mutable_state());
   if (const auto hash = needs_->checks->hash.load())
     *status.mutable_state_hash() = *hash;

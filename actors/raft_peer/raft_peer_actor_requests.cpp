@@ -7,8 +7,8 @@
 #include <caf/stateful_actor.hpp>
 #include <caf/typed_event_based_actor.hpp>
 
-#include "actors/raft_peer/low_space.hpp"
 #include "actors/raft_peer/raft_peer_actor.hpp"
+#include "actors/raft_peer/write_admission.hpp"
 #include "actors/runtime/errors.hpp"
 #include "actors/runtime/leadership_lost.hpp"
 #include "actors/runtime/own_request.hpp"
@@ -17,7 +17,6 @@
 #include "messages/failure_text.hpp"
 #include "messages/limit_reached.hpp"
 #include "messages/limits/raft.hpp"
-#include "storage/data_dir/disk_reserve.hpp"
 #include "storage/log_command.hpp"
 
 namespace troupe::actors::raft {
@@ -70,9 +69,14 @@ caf::result<m::CommandResult> raft_peer_state::on_propose(const m::Propose& requ
     messages::limit_reached<"raft_proposal_bytes_max">();
     return to_caf(overloaded());
   }
-  if ((storage::process_disk_reserve().is_low() || needs_->shared->quorum_lacks_space()) &&
-      needs_->shared->leads() && !core_->is_handing_over() && !may_use_reserve(request))
-    return to_caf(low_space_failure());
+  // A proposal that waits for an election is judged too, since this server may win it.
+  if (const auto leader = core_->status().leader; !leader || leader == needs_->options.self) {
+    if (const auto admitted = admit_write(request, proposed_bytes_ - oldest,
+                                          needs_->shared->space(), needs_->machine->state());
+        !admitted &&
+        !(core_->is_handing_over() && admitted.error().reason == m::error_reason::disk_full))
+      return to_caf(admitted.error());
+  }
   auto data = storage::to_log(request.command());
   if (!data)
     return to_caf(data.error());

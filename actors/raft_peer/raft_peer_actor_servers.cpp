@@ -212,6 +212,7 @@ void raft_peer_state::store_piece(received_piece piece) {
   m::StoreSnapshotPiece request;
   request.set_offset(piece.offset);
   request.set_data(std::move(piece.data));
+  request.set_is_last(piece.is_last);
   self_->request(needs_->snapshot_mover, caf::infinite, std::move(request))
       .then([this, reception = piece.reception, is_last = piece.is_last, snapshot = piece.snapshot](
                 const m::SnapshotPieceStored&) { on_piece_stored(reception, is_last, snapshot); },

@@ -2,6 +2,7 @@
 
 #include <cerrno>
 #include <cstring>
+#include <system_error>
 #include <utility>
 
 #include <caf/stateful_actor.hpp>
@@ -20,8 +21,8 @@ using messages::failure;
 
 namespace {
 
-// A file that was removed keeps its space until it is closed.
-constexpr auto unused_max = std::chrono::minutes{5};
+// A transfer that has ended or was abandoned holds disk space until then.
+constexpr auto unused_max = std::chrono::seconds{20};
 
 failure disk_failure(const std::filesystem::path& path) {
   return {errc::io, "the snapshot " + path.string() + ": " + std::strerror(errno)};
@@ -48,6 +49,8 @@ snapshot_mover_actor::behavior_type snapshot_mover_state::start(
       // From the raft_peer.
       [this](const m::ReadSnapshotPiece& request) { return on_read(request); },
       [this](const m::StoreSnapshotPiece& request) { return on_store(request); },
+      // From its own timer.
+      [this](const m::RaftTick&) { close_unused(); },
   };
 }
 
@@ -61,6 +64,7 @@ messages::result<snapshot_mover_state::sending*> snapshot_mover_state::open_newe
   const int opened = ::open(all.front().path.c_str(), O_RDONLY | O_CLOEXEC);
   if (opened < 0)
     return disk_failure(all.front().path);
+  storage::pin_snapshot(opened);
   auto& chosen = sending_[server];
   chosen.opened.reset(new int{opened});
   chosen.snapshot = all.front();
@@ -88,12 +92,28 @@ messages::result<void> snapshot_mover_state::verify_before_sending(
 void snapshot_mover_state::close_unused() {
   const auto now = self_->clock().now();
   std::erase_if(sending_, [&](const auto& one) { return now - one.second.used > unused_max; });
+  if (receiving_ && now - received_at_ > unused_max)
+    drop_received();
+  is_timer_armed_ = false;
+  if (receiving_ || !sending_.empty())
+    arm_timer();
+}
+
+void snapshot_mover_state::arm_timer() {
+  if (!std::exchange(is_timer_armed_, true))
+    self_->delayed_send(self_, unused_max / 4, m::RaftTick{});
+}
+
+void snapshot_mover_state::drop_received() {
+  receiving_.reset();
+  std::error_code ignored;  // the next transfer overwrites it
+  std::filesystem::remove(machine_->snapshots().receiving_path(), ignored);
 }
 
 // Behind the start without a file, this server having been started anew: the piece is of the newest
 // snapshot, and the receiver, if it is at another one, asks for the start.
 caf::result<m::SnapshotPiece> snapshot_mover_state::on_read(const m::ReadSnapshotPiece& request) {
-  close_unused();
+  arm_timer();
   const auto found = sending_.find(request.server());
   auto* from = found == sending_.end() ? nullptr : &found->second;
   if (!from || request.offset() == 0) {
@@ -110,12 +130,15 @@ caf::result<m::SnapshotPiece> snapshot_mover_state::on_read(const m::ReadSnapsho
   data.resize(messages::limits::raft_snapshot_piece_bytes_max);
   const auto count =
       ::pread(*from->opened, data.data(), data.size(), static_cast<off_t>(request.offset()));
-  if (count <= 0)
-    return to_caf(count < 0
-                      ? disk_failure(from->snapshot.path)
-                      : failure{errc::unavailable, "the offset is past the end of the snapshot"});
+  if (count < 0)
+    return to_caf(disk_failure(from->snapshot.path));
+  if (count == 0 && request.offset() < from->snapshot.bytes) {
+    sending_.erase(request.server());
+    return to_caf({errc::unavailable, "the snapshot was removed for lack of disk space"});
+  }
   data.resize(static_cast<std::size_t>(count));
-  piece.set_done(request.offset() + data.size() >= from->snapshot.bytes);
+  // Past the end, the offset is of an earlier and larger snapshot, so the receiver starts over.
+  piece.set_done(count > 0 && request.offset() + data.size() >= from->snapshot.bytes);
   return piece;
 }
 
@@ -134,9 +157,17 @@ caf::result<m::SnapshotPieceStored> snapshot_mover_state::on_store(
   const auto written =
       ::pwrite(*receiving_, data.data(), data.size(), static_cast<off_t>(request.offset()));
   if (written != static_cast<ssize_t>(data.size())) {
-    receiving_.reset();
-    return to_caf(disk_failure(path));
+    if (written >= 0)
+      errno = ENOSPC;
+    const auto why = disk_failure(path);
+    drop_received();
+    return to_caf(why);
   }
+  received_at_ = self_->clock().now();
+  if (request.is_last())
+    receiving_.reset();
+  else
+    arm_timer();
   m::SnapshotPieceStored stored;
   stored.set_next_offset(request.offset() + data.size());
   return stored;

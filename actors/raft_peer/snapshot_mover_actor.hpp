@@ -20,7 +20,9 @@ using snapshot_mover_actor = caf::typed_actor<
     // Fails with errc::unavailable if there is no snapshot, or errc::io.
     caf::replies_to<m::ReadSnapshotPiece>::with<m::SnapshotPiece>,
     // Not durable yet: adopting the whole file makes it so. Fails with errc::io.
-    caf::replies_to<m::StoreSnapshotPiece>::with<m::SnapshotPieceStored>>;
+    caf::replies_to<m::StoreSnapshotPiece>::with<m::SnapshotPieceStored>,
+    // INTERNAL: a transfer may have been abandoned.
+    caf::reacts_to<m::RaftTick>>;
 
 struct snapshot_mover_state {
   using pointer = snapshot_mover_actor::stateful_pointer<snapshot_mover_state>;
@@ -48,11 +50,15 @@ struct snapshot_mover_state {
   messages::result<sending*> open_newest(const std::string& server);
   messages::result<void> verify_before_sending(const storage::snapshot_file& snapshot);
   void close_unused();
+  void arm_timer();
+  void drop_received();
 
   pointer self_;
   std::shared_ptr<storage::state_machine> machine_;
   std::map<std::string, sending> sending_;  // by the server it goes to
   file receiving_;
+  std::chrono::steady_clock::time_point received_at_;
+  bool is_timer_armed_ = false;
   std::function<void()> take_snapshot_;
   std::filesystem::path verified_;
   std::chrono::steady_clock::time_point verified_at_;

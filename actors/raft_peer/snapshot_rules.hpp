@@ -12,10 +12,10 @@ namespace troupe::actors::raft {
 
 struct snapshot_rules {
   // One is taken once so many entries were applied since the last one, but not more often than once
-  // an interval.
+  // an interval. space_core adds those that the log's size calls for.
   std::uint64_t threshold_entries = messages::limits::no_limit;
   std::chrono::nanoseconds interval_min = messages::limits::no_timeout;
-  // Of those that it covers; fewer if they are large: see storage::raft_log_options.
+  // Of those that it covers; fewer if they are large: see space_core.hpp.
   std::uint64_t trailing_entries = messages::limits::no_limit;
 };
 

@@ -11,7 +11,6 @@
 #include "actors/runtime/conditions.hpp"
 #include "actors/runtime/envelope.hpp"
 #include "actors/runtime/errors.hpp"
-#include "actors/runtime/exceptions.hpp"
 #include "actors/runtime/failed_sync.hpp"
 #include "actors/runtime/fatal.hpp"
 #include "actors/runtime/outside.hpp"
@@ -19,6 +18,8 @@
 #include "storage/acl/tables.hpp"
 #include "storage/data_dir/disk_reserve.hpp"
 #include "storage/data_dir/remedy.hpp"
+#include "storage/kv_quota/tables.hpp"
+#include "storage/lmdb/checked_read.hpp"
 #include "storage/log_command.hpp"
 
 namespace troupe::actors::raft {
@@ -60,28 +61,13 @@ bool is_subscribed_to(const m::SubscribeToChanges& wanted, const storage::change
                              [&](const auto& prefix) { return changes.touches_under(prefix); });
 }
 
-snapshot_taker_actor::behavior_type snapshot_taker(snapshot_taker_actor::pointer self,
-                                                   std::shared_ptr<storage::state_machine> machine,
-                                                   log_writer_actor log_writer) {
-  exceptions_are_fatal(*self);
-  return {[machine = std::move(machine), log_writer = std::move(log_writer)](
-              const m::TakeSnapshot& request) -> caf::result<m::SnapshotTaken> {
-    auto taken = exit_if_sync_failed(machine->take_snapshot());
-    if (!taken)
-      return to_caf(taken.error());
-    m::CompactLog cut;
-    cut.set_index(taken->position.index.value);
-    cut.set_no_trailing(request.no_trailing());
-    caf::anon_send(log_writer, std::move(cut));
-    m::SnapshotTaken report;
-    report.set_index(taken->position.index.value);
-    report.set_term(taken->position.term.value);
-    report.set_size_bytes(taken->bytes);
-    return report;
-  }};
-}
-
 }  // namespace
+
+void publish_kv_quotas(const storage::state_machine& machine, state_space& space) {
+  const auto found = storage::checked_read(
+      machine.state(), [](const auto& txn) { return txn.has_rows(storage::kv_quota_table::slot); });
+  space.has_kv_quotas = !found || *found;
+}
 
 installing_state_machine_actor::behavior_type state_machine(state_machine_state::pointer self,
                                                             state_machine_needs needs) {
@@ -91,8 +77,8 @@ installing_state_machine_actor::behavior_type state_machine(state_machine_state:
 installing_state_machine_actor::behavior_type state_machine_state::start(
     state_machine_needs needs) {
   needs_ = std::move(needs);
-  snapshot_taker_ =
-      self_->spawn<caf::detached + caf::linked>(snapshot_taker, needs_.machine, needs_.log_writer);
+  snapshot_taker_ = spawn_snapshot_taker(self_->system(), needs_.machine, needs_.log_writer);
+  self_->link_to(snapshot_taker_);
   snapshot_time_ = &needs_.metrics->sample(
       {"raft.snapshot.takeSnapshot"}, "Time to take a snapshot of the state, in milliseconds.");
   snapshots_failed_ =
@@ -101,9 +87,11 @@ installing_state_machine_actor::behavior_type state_machine_state::start(
   if (!snapshots.empty())
     snapshot_index_ = snapshots.front().position.index.value;
   needs_.checks->committed_cluster_id = needs_.machine->cluster_id();
-  if (needs_.machine->report().needs_snapshot) {
-    snapshot_begun_ = self_->clock().now();
+  if (needs_.machine->report().needs_snapshot)
     take_snapshot();
+  if (needs_.volume) {
+    space_.emplace(*needs_.volume, *needs_.metrics);
+    on_tick();
   }
   self_->set_down_handler([this](const caf::down_msg& down) {
     std::erase_if(subscribers_, [&](const subscriber& one) { return one.actor == down.source; });
@@ -117,18 +105,28 @@ installing_state_machine_actor::behavior_type state_machine_state::start(
       [this](const m::TakeSnapshot& request) { return on_take_snapshot(request); },
       // From the raft_peer.
       [this](const m::InstallReceived& request) { return on_install(request); },
+      [this](const m::AwaitSpace& request) { return on_await_space(request); },
+      // From its own timer.
+      [this](const m::RaftTick&) { on_tick(); },
   };
 }
 
 caf::result<m::Applied> state_machine_state::on_apply(m::ApplyEntries& request) {
-  for (auto& entry : *request.mutable_entries())
+  std::size_t bytes = 0;
+  for (auto& entry : *request.mutable_entries()) {
+    bytes += entry.data().size();
     entries_.push_back(std::move(entry));
+  }
   const bool is_awaited = request.awaited_from() != 0;
   needs_.machine->follow_catalog(needs_.catalog_followers != nullptr &&
                                  needs_.catalog_followers->any());
   needs_.machine->set_complete(needs_.shared->is_complete());
   auto batch = storage::process_disk_reserve().retry_while_full([&] {
-    return needs_.machine->apply(entries_, {is_awaited ? request.awaited_from() : UINT64_MAX});
+    auto attempt =
+        needs_.machine->apply(entries_, {is_awaited ? request.awaited_from() : UINT64_MAX});
+    if (!attempt && attempt.error().reason == m::error_reason::disk_full)
+      reclaim_while_blocked();
+    return attempt;
   });
   if (!batch)
     fatal("failed to apply the Raft log: " + storage::remedy_while_running(batch.error()));
@@ -141,6 +139,11 @@ caf::result<m::Applied> state_machine_state::on_apply(m::ApplyEntries& request) 
   applied.set_index(needs_.machine->applied().index.value);
   needs_.shared->applied(applied.index());  // before anybody can ask for what was written
   expose_to_readers(batch->changes);        // likewise
+  // Also before the response: a writer's next write must meet the limit as this one has left it.
+  const bool is_large = !batch->changes.subtrees.empty() || batch->changes.everything;
+  const bool measures = space_ && (space_->on_applied(bytes) || is_large || is_refusing());
+  if (measures)
+    space_->measure();
   // A lock delay must reach the session keeper before the writer's next request can.
   const bool delays_locks = !batch->changes.lock_delays.empty();
   if (delays_locks)
@@ -153,6 +156,8 @@ caf::result<m::Applied> state_machine_state::on_apply(m::ApplyEntries& request) 
     publish(batch->changes);
   log_timeline(batch->changes);
   snapshot_if_due();
+  if (measures)
+    use_measurement();
   return answer;
 }
 
@@ -176,7 +181,9 @@ void state_machine_state::on_subscribe(const m::SubscribeToChanges& request) {
 
 caf::result<m::SnapshotTaken> state_machine_state::on_take_snapshot(
     const m::TakeSnapshot& request) {
-  return self_->delegate(snapshot_taker_, request);
+  auto promise = self_->make_response_promise<m::SnapshotTaken>();
+  take_snapshot(request, promise);
+  return promise;
 }
 
 // A crash between two of the steps leaves the server before or after the whole: see
@@ -206,6 +213,9 @@ m::SnapshotInstalled state_machine_state::restore(const storage::snapshot_file& 
   if (!changes)
     fatal("failed to install a snapshot: " + storage::remedy_while_running(changes.error()));
   snapshot_index_ = adopted.position.index.value;
+  if (space_)
+    space_->on_snapshot(adopted.position.index);
+  review_space();
   needs_.checks->committed_cluster_id = needs_.machine->cluster_id();
   expose_to_readers(*changes);
   publish(*changes);
@@ -223,6 +233,8 @@ m::SnapshotInstalled state_machine_state::restore(const storage::snapshot_file& 
 void state_machine_state::expose_to_readers(const storage::change_set& changes) const {
   if (needs_.access_changed && changes.touches(storage::topics::acl))
     needs_.access_changed();
+  if (changes.touches(storage::topics::kv_quotas))
+    publish_kv_quotas(*needs_.machine, needs_.shared->space());
   needs_.shared->set_shown_index(needs_.machine->shown_index());
   needs_.shared->set_facts(needs_.machine->facts());
 }
@@ -262,7 +274,7 @@ void state_machine_state::on_state_check(const m::StateCheck& check) {
     // replaying entries of another version may be what made it differ.
     m::TakeSnapshot request;
     request.set_no_trailing(true);
-    caf::anon_send(snapshot_taker_, std::move(request));
+    take_snapshot(request);
   }
 }
 
@@ -270,37 +282,120 @@ void state_machine_state::snapshot_if_due() {
   const auto applied = needs_.machine->applied().index.value;
   const auto now = self_->clock().now();
   const auto rules = needs_.rules->load();
-  if (snapshot_under_way_ || (snapshot_begun_ && now < *snapshot_begun_ + rules->interval_min) ||
-      (applied < snapshot_index_ + rules->threshold_entries && !state_replaced_))
-    return;
-  snapshot_begun_ = now;
-  take_snapshot();
+  if (jobs_ == 0 && (!snapshot_begun_ || now >= *snapshot_begun_ + rules->interval_min) &&
+      (applied >= snapshot_index_ + rules->threshold_entries || state_replaced_))
+    take_snapshot();
 }
 
-void state_machine_state::take_snapshot() {
-  snapshot_under_way_ = true;
+void state_machine_state::take_snapshot(const m::TakeSnapshot& request, snapshot_promise promise) {
+  ++jobs_;
   state_replaced_ = false;
+  const auto began = self_->clock().now();
+  snapshot_begun_ = began;
   const auto applied = needs_.machine->applied().index.value;
-  self_->request(snapshot_taker_, caf::infinite, m::TakeSnapshot{})
+  self_->request(snapshot_taker_, caf::infinite, request)
       .then(
-          [this, applied](const m::SnapshotTaken&) {
-            snapshot_under_way_ = false;
+          [this, applied, began, promise](const m::SnapshotTaken& taken) mutable {
+            --jobs_;
             snapshot_index_ = std::max(snapshot_index_, applied);
-            snapshot_time_->add(self_->clock().now() - *snapshot_begun_);
+            snapshot_time_->add(self_->clock().now() - began);
             clear_condition("raft_snapshot");
+            if (space_)
+              space_->on_snapshot({taken.index()});
+            if (promise.pending())
+              promise.deliver(taken);
+            review_space();
           },
-          // A full disk, say: the log keeps all that a snapshot would have let it forget, so the
-          // next interval's attempt is soon enough.
-          [this](const caf::error& why) {
-            snapshot_under_way_ = false;
-            snapshots_failed_->add();
-            raise_condition({.kind = "raft_snapshot",
-                             .title = "Server {node} cannot write Raft snapshots",
-                             .cause = text_of(why)},
-                            until_cleared);
-            log::warn("raft: failed to take a snapshot, so the log keeps growing: {}",
-                      text_of(why));
+          [this, promise](const caf::error& why) mutable {
+            --jobs_;
+            if (promise.pending())
+              promise.deliver(why);
+            on_snapshot_failed(why);
           });
+}
+
+// The log keeps all that the snapshot would have covered, so a later attempt is soon enough.
+void state_machine_state::on_snapshot_failed(const caf::error& why) {
+  snapshots_failed_->add();
+  raise_condition({.kind = "raft_snapshot",
+                   .title = "Server {node} cannot write Raft snapshots",
+                   .cause = text_of(why)},
+                  until_cleared);
+  log::warn("raft: failed to take a snapshot, so the log keeps growing: {}", text_of(why));
+  if (space_)
+    space_->on_snapshot_failed(self_->clock().now());
+  review_space();
+}
+
+// -- disk space ---------------------------------------------------------------------
+
+caf::result<m::SpaceReviewed> state_machine_state::on_await_space(const m::AwaitSpace& request) {
+  if (!space_)
+    return m::SpaceReviewed();
+  auto promise = self_->make_response_promise<m::SpaceReviewed>();
+  waiting_write_ = promise;
+  wanted_space_ = static_cast<std::int64_t>(request.bytes());
+  review_space();
+  return promise;
+}
+
+// Others fill and free the volume too.
+void state_machine_state::on_tick() {
+  const auto now = self_->clock().now();
+  tick_.came(now);
+  tick_.send_at(self_, now + until_next_second(now));
+  review_space();
+}
+
+// Then any delete may end it.
+bool state_machine_state::is_refusing() const {
+  const auto& space = needs_.shared->space();
+  return space.lacks_space || space.state_bytes >= space.limit();
+}
+
+void state_machine_state::review_space() {
+  if (!space_)
+    return;
+  space_->measure();
+  use_measurement();
+}
+
+void state_machine_state::use_measurement() {
+  if (jobs_ == 0) {
+    auto job = space_->next_job(wanted_space_, self_->clock().now());
+    if (const auto* snapshot = std::get_if<m::TakeSnapshot>(&job))
+      take_snapshot(*snapshot);
+    else if (auto* request = std::get_if<m::ReclaimSpace>(&job))
+      reclaim(std::move(*request));
+  }
+  if (space_->is_undecided())
+    tick_.send_at(self_, self_->clock().now() + std::chrono::milliseconds{25});
+  const bool may_free_more = jobs_ > 0 || space_->is_undecided();
+  if (wanted_space_ != 0 && (!may_free_more || space_->has_room_for(wanted_space_))) {
+    wanted_space_ = 0;
+    waiting_write_.deliver(m::SpaceReviewed());
+  }
+}
+
+// A small entry can write much, as when history takes a deleted tree. No response arrives before it
+// is applied.
+void state_machine_state::reclaim_while_blocked() {
+  if (!space_)
+    return;
+  space_->measure();
+  caf::anon_send(snapshot_taker_, space_->reclaim_all());
+}
+
+void state_machine_state::reclaim(m::ReclaimSpace request) {
+  ++jobs_;
+  self_->request(snapshot_taker_, caf::infinite, std::move(request))
+      .then(
+          [this](const m::SpaceReclaimed& report) {
+            --jobs_;
+            space_->on_reclaimed(report, self_->clock().now());
+            review_space();
+          },
+          [](const caf::error&) {});  // the log writer has exited, and all are about to
 }
 
 }  // namespace troupe::actors::raft

@@ -1,6 +1,6 @@
 // The only writer of the replicated state: applies committed entries, one transaction a message,
-// and tells subscribers what each batch touched. Takes snapshots when enough was applied and then
-// has the log cut. Runs on a thread of its own because it waits for the disk. Decides nothing.
+// and tells subscribers what each batch touched. Has snapshots taken and disk space reclaimed when
+// they are due. Runs on a thread of its own because it waits for the disk. Decides nothing.
 //
 // An entry that cannot be applied ends the process: skipped, it would make this server differ.
 #pragma once
@@ -12,22 +12,22 @@
 #include <vector>
 
 #include <caf/actor.hpp>
+#include <caf/typed_response_promise.hpp>
 
 #include "actors/raft_peer/awaited_results.hpp"
 #include "actors/raft_peer/interface.hpp"
 #include "actors/raft_peer/snapshot_rules.hpp"
+#include "actors/raft_peer/snapshot_taker_actor.hpp"
+#include "actors/raft_peer/space_keeper.hpp"
 #include "actors/raft_peer/state_checks.hpp"
 #include "actors/raft_peer/timeline_lines.hpp"
 #include "actors/runtime/key_watchers.hpp"
 #include "actors/runtime/leadership.hpp"
+#include "actors/runtime/next_tick.hpp"
 #include "actors/telemetry/metrics.hpp"
 #include "storage/state_machine.hpp"
 
 namespace troupe::actors::raft {
-
-// Copies the state into a snapshot, beside the state machine's own work. Detached.
-using snapshot_taker_actor =
-    caf::typed_actor<caf::replies_to<m::TakeSnapshot>::with<m::SnapshotTaken>>;
 
 struct state_machine_needs {
   std::shared_ptr<storage::state_machine> machine;
@@ -40,6 +40,7 @@ struct state_machine_needs {
   std::function<void()> access_changed = {};        // policies, roles or tokens are others now
   timeline_lines lines = timeline_lines();
   std::shared_ptr<state_checks> checks = std::make_shared<state_checks>();
+  std::optional<space_keeper::dependencies> volume = {};  // unset: only entries are counted
   metrics_registry* metrics = &process_metrics();
 };
 
@@ -54,6 +55,8 @@ struct state_machine_state {
   static inline const char* name = "state_machine";
 
  private:
+  using snapshot_promise = caf::typed_response_promise<m::SnapshotTaken>;
+
   struct subscriber {
     caf::actor actor;
     m::SubscribeToChanges wanted;
@@ -72,7 +75,15 @@ struct state_machine_state {
   void log_timeline(const storage::change_set& changes);
   void on_state_check(const m::StateCheck& check);
   void snapshot_if_due();
-  void take_snapshot();
+  void take_snapshot(const m::TakeSnapshot& request = {}, snapshot_promise promise = {});
+  void on_snapshot_failed(const caf::error& why);
+  caf::result<m::SpaceReviewed> on_await_space(const m::AwaitSpace& request);
+  void on_tick();
+  bool is_refusing() const;
+  void review_space();
+  void use_measurement();
+  void reclaim_while_blocked();
+  void reclaim(m::ReclaimSpace request);
 
   pointer self_;
   state_machine_needs needs_;
@@ -81,11 +92,18 @@ struct state_machine_state {
   std::vector<m::LogEntry> entries_;  // of the batch under way
   std::uint64_t snapshot_index_ = 0;  // applied when the last one that was taken was begun
   std::optional<std::chrono::steady_clock::time_point> snapshot_begun_;  // the last one
-  bool snapshot_under_way_ = false;
+  int jobs_ = 0;  // that the snapshot taker has not finished
+  std::optional<space_keeper> space_;
+  next_tick<m::RaftTick> tick_;
+  std::int64_t wanted_space_ = 0;  // by the log write that waits
+  caf::typed_response_promise<m::SpaceReviewed> waiting_write_;
   bool state_replaced_ = false;  // by what makes the log long: a snapshot is due
   sample_metric* snapshot_time_ = nullptr;
   counter_metric* snapshots_failed_ = nullptr;
 };
+
+// Tells the leader's admission whether it must look for quotas.
+void publish_kv_quotas(const storage::state_machine& machine, state_space& space);
 
 // To be spawned on a thread of its own.
 installing_state_machine_actor::behavior_type state_machine(state_machine_state::pointer self,

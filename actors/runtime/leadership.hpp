@@ -12,6 +12,7 @@
 
 #include "actors/runtime/elapsed_clock.hpp"
 #include "actors/runtime/latest.hpp"
+#include "actors/runtime/state_space.hpp"
 #include "messages/cluster/history.hpp"
 
 namespace troupe::actors {
@@ -25,6 +26,8 @@ class leadership {
   leadership();  // with process_seen_state()
   explicit leadership(seen_state& of_node) : seen_(&of_node) {}
   seen_state& seen() const { return *seen_; }
+  state_space& space() { return space_; }
+  const state_space& space() const { return space_; }
 
   // -- written by raft_peer ------------------------------------------------
 
@@ -66,7 +69,6 @@ class leadership {
   void set_stopping() { is_stopping_.store(true); }
   void set_abstains(bool is_so) { abstains_.store(is_so); }
   void set_has_rival(bool is_so) { has_rival_.store(is_so); }
-  void set_quorum_lacks_space(bool is_so) { quorum_lacks_space_.store(is_so); }
 
   // -- read by anybody -------------------------------------------------------
 
@@ -113,7 +115,6 @@ class leadership {
   bool abstains() const { return abstains_.load(); }
   // A server of another history is in the pool.
   bool has_rival() const { return has_rival_.load(); }
-  bool quorum_lacks_space() const { return quorum_lacks_space_.load(); }
 
   // The lag of the state. It grows by itself, so also while the raft_peer is blocked.
   std::chrono::milliseconds last_contact(clock::time_point now = clock::now()) const {
@@ -143,7 +144,7 @@ class leadership {
   messages::history_facts facts_;
   std::atomic<bool> abstains_{false};
   std::atomic<bool> has_rival_{false};
-  std::atomic<bool> quorum_lacks_space_{false};
+  state_space space_;
   std::atomic<bool> is_stopping_{false};
 };
 

@@ -26,8 +26,11 @@ class nameless_file {
   int descriptor_;
 };
 
+// The space that those of this process take on the volume of that folder.
+std::uint64_t nameless_bytes_beside(const std::filesystem::path& folder);
+
 // Fails with errc::io if a file that grows here would soon leave no room for what the agent has to
-// write: limits::disk_free_bytes_min.
+// write: limits::disk_free_bytes_min, or a sixteenth of a small volume.
 messages::result<void> check_space(int descriptor);
 
 }  // namespace troupe::actors

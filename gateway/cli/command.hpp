@@ -41,6 +41,7 @@ struct command {
 std::vector<command> kv_commands();
 std::vector<command> kv_change_commands();
 std::vector<command> kv_history_commands();
+std::vector<command> kv_quota_commands();
 std::vector<command> catalog_commands();
 std::vector<command> health_commands();
 std::vector<command> services_commands();

@@ -19,25 +19,19 @@ constexpr std::size_t words_max = 3;
 
 std::vector<command> all_commands(std::vector<command> own) {
   own.push_back(help_command(own));
-  for (auto& group : {kv_commands(),           kv_change_commands(),
-                      kv_history_commands(),   catalog_commands(),
-                      services_commands(),     export_commands(),
-                      config_commands(),       agent_commands(),
-                      pool_commands(),         event_commands(),
-                      maint_commands(),        exec_commands(),
-                      operator_commands(),     cluster_commands(),
-                      usage_commands(),        upgrade_commands(),
-                      acl_commands(),          login_commands(),
-                      acl_why_commands(),      authority_commands(),
-                      tls_commands(),          status_commands(),
-                      timeline_commands(),     lock_commands(),
-                      watch_commands(),        session_commands(),
-                      acl_token_commands(),    acl_template_commands(),
-                      acl_node_commands(),     replication_commands(),
-                      intention_commands(),    services_update_commands(),
-                      expose_commands(),       redirect_commands(),
-                      troubleshoot_commands(), peering_commands(),
-                      health_commands()})
+  for (auto& group : {kv_commands(),          kv_change_commands(),    kv_history_commands(),
+                      kv_quota_commands(),    catalog_commands(),      services_commands(),
+                      export_commands(),      config_commands(),       agent_commands(),
+                      pool_commands(),        event_commands(),        maint_commands(),
+                      exec_commands(),        operator_commands(),     cluster_commands(),
+                      usage_commands(),       upgrade_commands(),      acl_commands(),
+                      login_commands(),       acl_why_commands(),      authority_commands(),
+                      tls_commands(),         status_commands(),       timeline_commands(),
+                      lock_commands(),        watch_commands(),        session_commands(),
+                      acl_token_commands(),   acl_template_commands(), acl_node_commands(),
+                      replication_commands(), intention_commands(),    services_update_commands(),
+                      expose_commands(),      redirect_commands(),     troubleshoot_commands(),
+                      peering_commands(),     health_commands()})
     own.insert(own.end(), group.begin(), group.end());
   std::sort(own.begin(), own.end(),
             [](const command& a, const command& b) { return a.name < b.name; });

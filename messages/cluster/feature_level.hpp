@@ -16,6 +16,7 @@ inline constexpr unsigned compatible_feature_level = 7;
 // The last one of 0.12.0, and the first with KV history.
 inline constexpr unsigned feature_level_of_0_12_0 = 8;
 inline constexpr unsigned kv_history_feature_level = 9;
+inline constexpr unsigned quota_feature_level = 10;
 
 // Gossip tags since 0.12.0. Only servers have the second.
 inline constexpr auto troupe_version_tag = "troupe_version";

@@ -201,13 +201,22 @@ go_flags& go_flags::map_separator(char separator) {
   return *this;
 }
 
+go_flags& go_flags::allow_after_arguments() {
+  allows_flags_after_arguments_ = true;
+  return *this;
+}
+
 result<void> go_flags::parse(const std::vector<std::string>& args) {
   rest_.clear();
   std::size_t at = 0;
   while (at < args.size()) {
     const std::string& word = args[at];
-    if (word.size() < 2 || word[0] != '-')
-      break;
+    if (word.size() < 2 || word[0] != '-') {
+      if (!allows_flags_after_arguments_)
+        break;
+      rest_.push_back(args[at++]);
+      continue;
+    }
     if (word == "--") {
       ++at;
       break;
@@ -215,7 +224,7 @@ result<void> go_flags::parse(const std::vector<std::string>& args) {
     if (auto parsed = parse_flag(args, at); !parsed)
       return parsed.error();
   }
-  rest_.assign(args.begin() + static_cast<std::ptrdiff_t>(at), args.end());
+  rest_.insert(rest_.end(), args.begin() + static_cast<std::ptrdiff_t>(at), args.end());
   return {};
 }
 

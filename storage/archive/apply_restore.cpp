@@ -43,11 +43,6 @@ void write_progress(apply_context& batch, RestoreProgress progress) {
   batch.txn().put<meta_table>(meta_rows::restore, progress.SerializeAsString());
 }
 
-void clear_tables(write_transaction& txn) {
-  for (std::size_t slot = meta_table::slot + 1; slot < state_tables.size(); ++slot)
-    txn.clear(slot);
-}
-
 void clear_other_tables(write_transaction& txn) {
   txn.change_tables();
   clear_tables(txn);

@@ -13,6 +13,7 @@
 #include "storage/intention/commands.hpp"
 #include "storage/kv/commands.hpp"
 #include "storage/kv_history/commands.hpp"
+#include "storage/kv_quota/commands.hpp"
 #include "storage/log_command.hpp"
 #include "storage/peering/commands.hpp"
 #include "storage/prepared_query/commands.hpp"

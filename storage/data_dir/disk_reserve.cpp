@@ -20,6 +20,16 @@ constexpr std::chrono::milliseconds space_retry_interval{200};
 
 }  // namespace
 
+std::optional<volume_space> measure_volume(const std::filesystem::path& directory) {
+  std::error_code error;
+  const auto space = std::filesystem::space(directory, error);
+  if (error || space.capacity == 0)
+    return std::nullopt;
+  return volume_space{
+      .available = ::geteuid() == 0 ? space.free : space.available,
+      .reserve = std::min(reserve_bytes_max, space.capacity / capacity_per_reserve)};
+}
+
 void disk_reserve::open(const std::filesystem::path& directory) {
   {
     const std::lock_guard lock(mutex_);
@@ -39,16 +49,15 @@ void disk_reserve::close() {
 
 void disk_reserve::refresh() {
   const std::lock_guard lock(mutex_);
-  std::error_code error;
-  const auto space = std::filesystem::space(directory_, error);
-  if (error || !file_)
+  const auto space = file_ ? measure_volume(directory_) : std::nullopt;
+  if (!space)
     return;
-  const auto wanted = std::min(reserve_bytes_max, space.capacity / capacity_per_reserve);
-  const auto available = ::geteuid() == 0 ? space.free : space.available;
-  is_low_ = available + std::min(held_, wanted) < 2 * wanted;
+  const auto wanted = space->reserve;
+  if (space->available + std::min(held(), wanted) < 2 * wanted)
+    return;
+  is_exhausted_ = false;
   // Where the file system cannot allocate ahead, the free space is the reserve.
-  if (held_ < wanted && !is_low() &&
-      ::fallocate(file_->value(), 0, 0, static_cast<off_t>(wanted)) == 0)
+  if (held_ < wanted && ::fallocate(file_->value(), 0, 0, static_cast<off_t>(wanted)) == 0)
     held_ = wanted;
 }
 
@@ -56,8 +65,8 @@ bool disk_reserve::make_room() {
   std::unique_lock lock(mutex_);
   if (!file_)
     return false;
-  is_low_ = true;
-  const auto rest = held_ - std::min(held_, reserve_step_bytes);
+  is_exhausted_ = true;
+  const auto rest = held() - std::min(held(), reserve_step_bytes);
   if (held_ > 0 && ::ftruncate(file_->value(), static_cast<off_t>(rest)) == 0)
     held_ = rest;
   else

@@ -15,6 +15,12 @@
 
 namespace troupe::storage {
 
+struct volume_space {
+  std::uint64_t available = 0;  // to this process
+  std::uint64_t reserve = 0;    // that a server on it should hold
+};
+std::optional<volume_space> measure_volume(const std::filesystem::path& directory);
+
 class disk_reserve {
  public:
   void open(const std::filesystem::path& directory);
@@ -22,7 +28,9 @@ class disk_reserve {
   void close();
   // Measures the free space, and refills the reserve. It may block.
   void refresh();
-  bool is_low() const { return is_low_.load(std::memory_order_relaxed); }
+  // A write has found the disk full, and there has been no room to refill the reserve since.
+  bool is_exhausted() const { return is_exhausted_.load(std::memory_order_relaxed); }
+  std::uint64_t held() const { return held_; }
 
   // After a write found the disk full: frees a part of the reserve, or else waits a moment. False:
   // it is not open, and the write must fail. Never for an fsync, whose retry proves nothing.
@@ -41,8 +49,8 @@ class disk_reserve {
   std::condition_variable closed_;
   std::filesystem::path directory_;  // empty: not open
   std::optional<owned_descriptor> file_;
-  std::uint64_t held_ = 0;
-  std::atomic<bool> is_low_{false};
+  std::atomic<std::uint64_t> held_{0};
+  std::atomic<bool> is_exhausted_{false};
 };
 
 disk_reserve& process_disk_reserve();

@@ -11,6 +11,7 @@
 #include "storage/kv/kv_folders.hpp"
 #include "storage/kv/kv_rows.hpp"
 #include "storage/kv/tables.hpp"
+#include "storage/kv_history/record_change.hpp"
 #include "storage/session/tables.hpp"
 
 namespace troupe::storage {
@@ -82,31 +83,27 @@ CommandResult unlock(apply_context& batch, const std::optional<KvEntry>& existin
 
 // Which keys went can be told later, unless they are very many: then one tombstone stands for all.
 CommandResult delete_tree(apply_context& batch, std::string_view prefix) {
-  std::vector<KvEntry> doomed;  // without their values
-  for (auto rows = batch.txn().scan<kv_table>(prefix); rows.next();) {
-    const KvEntry row = rows.value();
-    auto& kept = doomed.emplace_back();
-    kept.set_key(row.key());
-    kept.set_session(row.session());
-    kept.set_expires_at(row.expires_at());
-  }
-  if (doomed.empty())
+  std::vector<std::string> keys;
+  for (auto rows = batch.txn().scan<kv_table>(prefix);
+       keys.size() <= kv_topics_per_tree_max && rows.next();)
+    keys.emplace_back(rows.key());
+  if (keys.empty())
     return done();
-  const bool name_each = doomed.size() <= kv_topics_per_tree_max;
-  for (const auto& row : doomed) {
-    if (name_each)
-      erase_kv(batch, row);
-    else
-      drop_kv_row(batch, row);
+  note_tree_delete(batch, prefix);
+  if (keys.size() <= kv_topics_per_tree_max) {
+    for (const auto& key : keys) {
+      if (const auto row = batch.txn().get<kv_table>(kv_table::key(key)))
+        erase_kv(batch, *row);
+    }
+    return done();
   }
-  if (!name_each) {
-    note_removed_tree(batch.txn(), prefix, batch.log_index());
-    batch.touch_subtree(topics::kv(prefix));
-    if (!prefix.empty())
-      leave_tombstone(batch, prefix);
-    forget_removals(batch, batch.log_index());
-    batch.bump(index_names::kv);
-  }
+  drop_kv_rows(batch, prefix);
+  note_removed_tree(batch.txn(), prefix, batch.log_index());
+  batch.touch_subtree(topics::kv(prefix));
+  if (!prefix.empty())
+    leave_tombstone(batch, prefix);
+  forget_removals(batch, batch.log_index());
+  batch.bump(index_names::kv);
   return done();
 }
 
@@ -160,17 +157,14 @@ CommandResult apply_kv(apply_context& batch, KvWrite& write) {
 }
 
 CommandResult apply_reap(apply_context& batch, const messages::ReapTombstones& reap) {
-  std::vector<std::string> keys;
   std::uint64_t last = 0;
   for (auto rows = batch.txn().scan<kv_tombstone_table>(); rows.next();) {
-    if (rows.value() > reap.up_to_index())
-      continue;
-    keys.emplace_back(rows.key());
-    last = std::max(last, rows.value());
+    if (rows.value() <= reap.up_to_index())
+      last = std::max(last, rows.value());
   }
   forget_removals(batch, last);
-  for (const auto& key : keys)
-    batch.txn().erase<kv_tombstone_table>(key);
+  if (tombstone_reap rest{.up_to_index = last}; rest.erase_some(batch.txn()))
+    batch.unfinished_reap() = std::move(rest);
   return done();
 }
 

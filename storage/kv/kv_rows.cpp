@@ -3,8 +3,10 @@
 #include <algorithm>
 
 #include "storage/kv/kv_folders.hpp"
+#include "storage/kv/kv_row_summary.hpp"
 #include "storage/kv/tables.hpp"
 #include "storage/kv_history/record_change.hpp"
+#include "storage/kv_quota/quota_rows.hpp"
 
 namespace troupe::storage {
 
@@ -27,6 +29,10 @@ void drop_from_ends(apply_context& batch, const KvEntry& row) {
     batch.txn().erase<kv_by_end_table>(kv_by_end_table::key(row.expires_at(), row.key()));
 }
 
+kv_usage usage_of(const KvEntry& row) {
+  return {.bytes = std::ssize(row.key()) + std::ssize(row.value()), .keys = 1};
+}
+
 }  // namespace
 
 void put_kv(apply_context& batch, const std::optional<KvEntry>& existing, KvEntry& wanted) {
@@ -41,6 +47,8 @@ void store_kv_row(apply_context& batch, const std::optional<KvEntry>& existing,
                   const KvEntry& wanted) {
   note_kv_edit(batch, wanted.key(), &wanted);
   auto& txn = batch.txn();
+  count_kv_usage(txn, wanted.key(),
+                 usage_of(wanted) - (existing ? usage_of(*existing) : kv_usage{}));
   auto stored = wanted.SerializeAsString();
   txn.put_raw(kv_table::slot, kv_table::key(wanted.key()), stored);
   batch.tell_key(wanted.key(), std::move(stored));
@@ -63,15 +71,33 @@ void store_kv_row(apply_context& batch, const std::optional<KvEntry>& existing,
   batch.touch(topics::kv(wanted.key()));
 }
 
-void drop_kv_row(apply_context& batch, const KvEntry& existing) {
+void drop_kv_rows(apply_context& batch, std::string_view prefix) {
+  const bool has_history = has_history_under(batch, prefix);
+  kv_usage removed;
+  KvEntry indexed;
+  batch.txn().erase_rows(kv_table::slot, prefix, {}, [&](const whole_row& stored) {
+    const auto row = summarize_kv_row(stored.value);
+    removed += {.bytes = static_cast<std::int64_t>(row.bytes), .keys = 1};
+    if (has_history)
+      note_kv_edit(batch, stored.key, nullptr);
+    if (!row.session.empty() || row.expires_at != 0) {
+      indexed.set_key(std::string(stored.key));
+      indexed.set_session(std::string(row.session));
+      indexed.set_expires_at(row.expires_at);
+      drop_from_session(batch, indexed);
+      drop_from_ends(batch, indexed);
+    }
+    return row_verdict::erase;
+  });
+  count_removed_tree(batch.txn(), prefix, removed);
+}
+
+void erase_kv(apply_context& batch, const KvEntry& existing) {
   note_kv_edit(batch, existing.key(), nullptr);
   batch.txn().erase<kv_table>(kv_table::key(existing.key()));
   drop_from_session(batch, existing);
   drop_from_ends(batch, existing);
-}
-
-void erase_kv(apply_context& batch, const KvEntry& existing) {
-  drop_kv_row(batch, existing);
+  count_kv_usage(batch.txn(), existing.key(), kv_usage{} - usage_of(existing));
   note_removed_key(batch.txn(), existing.key(), batch.log_index());
   leave_tombstone(batch, existing.key());
   batch.bump(index_names::kv);

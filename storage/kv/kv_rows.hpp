@@ -17,8 +17,8 @@ void put_kv(apply_context& batch, const std::optional<messages::KvEntry>& existi
 void store_kv_row(apply_context& batch, const std::optional<messages::KvEntry>& existing,
                   const messages::KvEntry& wanted);
 void erase_kv(apply_context& batch, const messages::KvEntry& existing);
-// All of a row but its tombstone, index and topic: for who removes many.
-void drop_kv_row(apply_context& batch, const messages::KvEntry& existing);
+// Removes every row under the prefix, in constant memory. Leaves no tombstone, index or topic.
+void drop_kv_rows(apply_context& batch, std::string_view prefix);
 void leave_tombstone(apply_context& batch, std::string_view key);
 // Which keys went up to an index cannot be told from now on.
 void forget_removals(apply_context& batch, std::uint64_t up_to);

@@ -31,13 +31,6 @@ using messages::result;
 
 namespace {
 
-CommandResult refused_with_code(const failure& why) {
-  auto outcome = refused(why.detail);
-  outcome.set_code(static_cast<std::uint32_t>(why.code));
-  outcome.set_reason(static_cast<std::uint32_t>(why.reason));
-  return outcome;
-}
-
 void write_difference(apply_context& batch, const messages::KvDifference& difference) {
   const auto existing = batch.txn().get<kv_table>(kv_table::key(difference.key()));
   if (!difference.has_after()) {

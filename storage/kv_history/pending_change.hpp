@@ -2,8 +2,10 @@
 #pragma once
 
 #include <cstdint>
+#include <functional>
 #include <map>
 #include <optional>
+#include <set>
 #include <string>
 #include <utility>
 
@@ -25,6 +27,7 @@ struct pending_kv_change {
   using edits = std::map<std::string, pending_kv_edit>;  // by key
 
   std::map<std::string, edits> by_prefix;
+  std::set<std::string, std::less<>> too_large;  // prefixes whose history restarts instead
   std::string accessor_id;
   std::string kind;  // empty: a plain write
   std::string message;
@@ -33,6 +36,7 @@ struct pending_kv_change {
   // Of a transaction, which is all that its entry writes.
   void absorb(pending_kv_change part) {
     by_prefix = std::move(part.by_prefix);
+    too_large = std::move(part.too_large);
     kind = std::move(part.kind);
   }
 };

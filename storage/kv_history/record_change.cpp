@@ -11,8 +11,10 @@
 #include "messages/limits/kv_history.hpp"
 #include "messages/text/utf8.hpp"
 #include "storage/acl/read_acl.hpp"
+#include "storage/kv/kv_row_summary.hpp"
 #include "storage/kv/tables.hpp"
 #include "storage/kv_history/tracking_rows.hpp"
+#include "storage/meta.hpp"
 #include "storage/timeline/timeline_rows.hpp"
 
 namespace troupe::storage {
@@ -54,6 +56,8 @@ void append_change(apply_context& batch, KvTracking& tracking, KvChange change,
   tracking.set_changes(tracking.changes() + 1);
   tracking.set_bytes(tracking.bytes() + bytes);
   trim_to_max_bytes(txn, tracking);
+  if (bytes > tracking.max_bytes())  // the leader may need the space
+    batch.touch(topics::key_ends);
   put_tracking(batch, tracking);
 }
 
@@ -99,6 +103,20 @@ void add_to_timeline(apply_context& batch, KvTracking& tracking, const KvChange&
   note_kv_event(batch, common_name(tracking, edits), change.kind(), text);
 }
 
+bool overlap(std::string_view one, std::string_view other) {
+  return one.starts_with(other) || other.starts_with(one);
+}
+
+void restart_history(apply_context& batch, const std::string& prefix) {
+  auto tracking = batch.txn().get<kv_tracked_table>(kv_tracked_table::key(prefix));
+  if (!tracking)
+    return;
+  drop_changes(batch.txn(), *tracking, [](const KvChange& /*each*/) { return true; });
+  tracking->set_kept_from(batch.log_index());
+  put_tracking(batch, *tracking);
+  note_kv_event(batch, prefix, "purged", "A deleted tree was larger than the history may be");
+}
+
 }  // namespace
 
 KvChange current_change(apply_context& batch) {
@@ -122,7 +140,7 @@ KvChange current_change(apply_context& batch) {
 
 void note_kv_edit(apply_context& batch, std::string_view key, const messages::KvEntry* after) {
   const auto prefix = tracked_prefix_of(batch.txn(), key);
-  if (!prefix)
+  if (!prefix || batch.kv_change().too_large.contains(*prefix))
     return;
   const auto [place, is_first] =
       batch.kv_change().by_prefix[std::string(*prefix)].try_emplace(std::string(key));
@@ -135,7 +153,38 @@ void note_kv_edit(apply_context& batch, std::string_view key, const messages::Kv
                      : edit.before.has_value() != edit.exists;
 }
 
+void note_tree_delete(apply_context& batch, std::string_view prefix) {
+  const auto& txn = batch.txn();
+  if (meta_number(txn, meta_rows::format) < state_format_at(messages::quota_feature_level))
+    return;
+  for (auto all = txn.scan<kv_tracked_table>(); all.next();) {
+    const auto tracking = all.value();
+    if (!overlap(tracking.prefix(), prefix))
+      continue;
+    const auto bytes_max = std::max(tracking.max_bytes(), messages::limits::kv_change_bytes_max);
+    std::uint64_t bytes = 0;
+    for (auto rows = txn.scan<kv_table>(std::max<std::string_view>(tracking.prefix(), prefix));
+         bytes <= bytes_max && rows.next();)
+      bytes += history_row_overhead + rows.key().size() + summarize_kv_row(rows.raw()).bytes;
+    if (bytes > bytes_max)
+      batch.kv_change().too_large.insert(tracking.prefix());
+  }
+}
+
+bool has_history_under(apply_context& batch, std::string_view prefix) {
+  for (auto rows = batch.txn().scan<kv_tracked_table>(); rows.next();) {
+    const auto tracked = rows.value().prefix();
+    if (overlap(tracked, prefix) && !batch.kv_change().too_large.contains(tracked))
+      return true;
+  }
+  return false;
+}
+
 void record_kv_change(apply_context& batch) {
+  for (const auto& prefix : batch.kv_change().too_large) {
+    batch.kv_change().by_prefix.erase(prefix);
+    restart_history(batch, prefix);
+  }
   for (auto& [prefix, edits] : batch.kv_change().by_prefix) {
     std::erase_if(edits, [](const auto& each) { return !each.second.differs; });
     auto tracking = edits.empty()

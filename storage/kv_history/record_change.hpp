@@ -12,6 +12,11 @@ namespace troupe::storage {
 
 // Call it before the row is written. A null `after` is a delete.
 void note_kv_edit(apply_context& batch, std::string_view key, const messages::KvEntry* after);
+// Call it before a tree is deleted. Where the old values exceed what a tracked prefix may keep, its
+// history restarts instead: they would be held in memory, and the delete would free nothing.
+void note_tree_delete(apply_context& batch, std::string_view prefix);
+// Whether note_kv_edit() would record any key under it.
+bool has_history_under(apply_context& batch, std::string_view prefix);
 // At the end of each log entry.
 void record_kv_change(apply_context& batch);
 // Once the restored tables are in use.

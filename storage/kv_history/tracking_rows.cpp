@@ -94,4 +94,18 @@ std::int64_t next_history_trim(const transaction& txn) {
   return next;
 }
 
+std::vector<messages::KvTrackingWrite> oversized_history_purges(const transaction& txn) {
+  std::vector<messages::KvTrackingWrite> purges;
+  for (auto rows = txn.scan<kv_tracked_table>(); rows.next();) {
+    const auto tracking = rows.value();
+    if (!is_oversized(tracking))
+      continue;
+    auto& purge = purges.emplace_back();
+    purge.set_verb(messages::KvTrackingWrite::PURGE);
+    purge.set_prefix(tracking.prefix());
+    purge.set_before(change_header(txn, tracking, tracking.first()).index());
+  }
+  return purges;
+}
+
 }  // namespace troupe::storage

@@ -4,6 +4,7 @@
 #include <cstdint>
 #include <optional>
 #include <string_view>
+#include <vector>
 
 #include "storage/apply.hpp"
 #include "storage/kv_history/tables.hpp"
@@ -35,5 +36,12 @@ void touch_kv_history(apply_context& batch);
 
 // When the next KvHistoryTrim is due, in Unix nanoseconds; 0: never.
 std::int64_t next_history_trim(const transaction& txn);
+
+// It keeps a change that is larger than its limit, such as a deleted tree.
+inline bool is_oversized(const messages::KvTracking& tracking) {
+  return tracking.bytes() > 2 * tracking.max_bytes();
+}
+// For each such history, the purge that removes that change, which is the oldest.
+std::vector<messages::KvTrackingWrite> oversized_history_purges(const transaction& txn);
 
 }  // namespace troupe::storage

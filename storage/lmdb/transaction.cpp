@@ -1,6 +1,7 @@
 #include "storage/lmdb/transaction.hpp"
 
 #include <algorithm>
+#include <cerrno>
 
 #include <lmdb.h>
 
@@ -130,6 +131,17 @@ bool transaction::has_rows(std::size_t slot) const {
   if (const int code = mdb_stat(txn_, *table, &counts))
     fail(code, "reading");
   return counts.ms_entries > 0;
+}
+
+std::uint64_t transaction::table_bytes(std::size_t slot) const {
+  const auto table = env_->table(slot);
+  if (failure_ || !table)
+    return 0;
+  MDB_stat counts{};
+  if (const int code = mdb_stat(txn_, *table, &counts))
+    fail(code, "reading");
+  return (counts.ms_branch_pages + counts.ms_leaf_pages + counts.ms_overflow_pages) *
+         counts.ms_psize;
 }
 
 std::optional<std::uint64_t> transaction::edge_number(std::size_t slot, bool last) const {
@@ -448,6 +460,37 @@ void write_transaction::clear(std::size_t slot) {
     fail(code, "writing");
 }
 
+void write_transaction::erase_rows(std::size_t slot, std::string_view prefix, std::string_view from,
+                                   const std::function<row_verdict(const whole_row&)>& judge) {
+  MDB_cursor* cursor = take_cursor(slot);
+  if (cursor == nullptr)
+    return;
+  journal().invalidate(slot, mdb_txn_id(txn_));
+  const auto head = prefix.substr(0, stored_head_bytes);
+  MDB_val key = val(std::max(head, from.substr(0, stored_head_bytes)));
+  MDB_val data{};
+  int code = mdb_cursor_get(cursor, &key, &data, key.mv_size == 0 ? MDB_FIRST : MDB_SET_RANGE);
+  while (code == 0 && !failure_ && view(key).starts_with(head)) {
+    const auto row =
+        is_stored_long(view(key)) ? split_long(view(data)) : split_row{view(key), view(data)};
+    if (!row) {
+      fail_damaged("(long keys)", view(key));
+      break;
+    }
+    const auto verdict =
+        row->key.starts_with(prefix) ? judge({row->key, row->value}) : row_verdict::keep;
+    if (verdict == row_verdict::stop)
+      break;
+    if (verdict == row_verdict::erase)
+      code = mdb_cursor_del(cursor, 0);
+    if (code == 0)
+      code = mdb_cursor_get(cursor, &key, &data, MDB_NEXT);
+  }
+  if (code != 0 && code != MDB_NOTFOUND)
+    fail(code, "writing");
+  give_back(slot, cursor);
+}
+
 result<void> write_transaction::commit() {
   if (failure_)
     return *failure_;
@@ -455,11 +498,12 @@ result<void> write_transaction::commit() {
       outer_ == nullptr && &env_->home().seen_by(number) != env_)
     env_->home().use(env_->number(), number);
   journal().begin_commit(mdb_txn_id(txn_));
-  if (const int code = mdb_txn_commit(std::exchange(txn_, nullptr))) {
-    failure_ = lmdb_failure(code, "writing", env_->path());
-    return *failure_;
-  }
-  return {};
+  errno = 0;
+  // LMDB reports a short write as EIO, without setting errno. The free space cannot tell, because
+  // another thread may have freed some since.
+  if (const int code = mdb_txn_commit(std::exchange(txn_, nullptr)))
+    fail(code == EIO && errno != EIO ? ENOSPC : code, "writing");
+  return failure_ ? result<void>(*failure_) : result<void>();
 }
 
 }  // namespace troupe::storage

@@ -155,6 +155,8 @@ class transaction {
 
   // In constant time, whereas a scan first sorts all long keys that share its first head.
   bool has_rows(std::size_t slot) const;
+  // The size of its pages, in constant time.
+  std::uint64_t table_bytes(std::size_t slot) const;
 
   // The largest key of a table of number keys; unset: empty.
   template <class Table>
@@ -247,6 +249,8 @@ class read_transaction : public transaction {
   bool active_ = true;
 };
 
+enum class row_verdict : std::uint8_t { keep, erase, stop };
+
 // Sees its own writes. Gone without commit(): nothing was written.
 class write_transaction : public transaction {
  public:
@@ -271,6 +275,10 @@ class write_transaction : public transaction {
   // Copies a stored row as it is; rows come sorted (a snapshot's).
   void append_stored(std::size_t slot, std::string_view stored_key, std::string_view stored_value);
   void clear(std::size_t slot);
+  // Visits the rows under `prefix` in constant memory, beginning at or shortly before `from`. Long
+  // keys come in no order. `judge` may write to other tables, which ends the life of its views.
+  void erase_rows(std::size_t slot, std::string_view prefix, std::string_view from,
+                  const std::function<row_verdict(const whole_row&)>& judge);
 
   // Fails with the first failure of the transaction, if there was one.
   messages::result<void> commit();

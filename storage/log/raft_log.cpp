@@ -118,8 +118,9 @@ result<void> raft_log::append(entry_list entries, const std::optional<HardState>
   return mark_end();
 }
 
-result<void> raft_log::compact(log_index covered, std::uint64_t trailing) {
-  const auto wanted = cut_wanted(content(), covered, trailing, options_.trailing_bytes_max);
+result<void> raft_log::compact(log_index covered, std::uint64_t trailing,
+                               std::uint64_t trailing_bytes) {
+  const auto wanted = cut_wanted(content(), covered, trailing, trailing_bytes);
   if (wanted <= content().cut_position().index)
     return {};
   const auto wanted_term = content().term_at(wanted);
@@ -163,6 +164,18 @@ result<void> raft_log::remove_covered_segments() {
     const std::lock_guard lock(shared_->mutex);
     shared_->content.segments.erase(oldest);
   }
+  return count_file_bytes();
+}
+
+result<void> raft_log::count_file_bytes() {
+  std::uint64_t bytes = 0;
+  for (const auto& [number, file] : content().segments) {
+    const auto size = file->size();
+    if (!size)
+      return size.error();
+    bytes += *size;
+  }
+  shared_->file_bytes = bytes;
   return {};
 }
 
@@ -182,6 +195,7 @@ result<void> raft_log::begin_segment() {
   file_ = *file;
   end_ = end;
   room_ = bytes.size();
+  shared_->file_bytes += room_;
   {
     const std::lock_guard lock(shared_->mutex);
     shared_->content.segments[segment_] = std::move(*file);
@@ -232,6 +246,7 @@ result<void> raft_log::make_room(std::uint64_t end) {
       if (auto written = file_->write(room_, std::string_view(zeros).substr(0, bytes)); !written)
         return written;
       room_ += bytes;
+      shared_->file_bytes += bytes;
     }
     return {};
   };

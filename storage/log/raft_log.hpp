@@ -27,8 +27,6 @@ struct raft_log_options {
   // Written as zeros ahead of the entries. A sync of what was written before is the quickest there
   // is: the file system has nothing to note of it.
   std::uint64_t prepared_bytes = 1 << 20;
-  // Kept of the entries that a snapshot covers, however few they are.
-  std::uint64_t trailing_bytes_max = std::uint64_t{1} << 30;
   // What the disk writes completely or not at all.
   std::size_t sector_bytes = 512;
 };
@@ -49,9 +47,15 @@ class raft_log {
   messages::result<void> append(entry_list entries,
                                 const std::optional<messages::HardState>& hard_state = {});
   // Forgets entries that a durable snapshot covers, but for the `trailing` last of these, or as
-  // many as trailing_bytes_max lets stand: a follower that is a little behind then needs no
-  // snapshot. Nothing happens if that leaves nothing to forget. Works on a full disk.
-  messages::result<void> compact(messages::log_index covered, std::uint64_t trailing);
+  // many as fit into `trailing_bytes`: a follower that is a little behind then needs no snapshot.
+  // Nothing happens if that leaves nothing to forget. Works on a full disk.
+  messages::result<void> compact(messages::log_index covered, std::uint64_t trailing,
+                                 std::uint64_t trailing_bytes = UINT64_MAX);
+  // For the next appends. Only whole segments are freed, so a small volume needs small ones.
+  void set_segment_bytes(std::uint64_t bytes) {
+    options_.segment_bytes = bytes;
+    options_.prepared_bytes = bytes / 16;
+  }
   // A snapshot from the leader stands for all entries up to its position, whatever was here.
   messages::result<void> reset_to(log_position snapshot);
 
@@ -72,6 +76,7 @@ class raft_log {
   messages::result<void> make_room(std::uint64_t end);
   messages::result<void> forget(record_kind how, log_position position);
   messages::result<void> remove_covered_segments();
+  messages::result<void> count_file_bytes();
   // Of the thread that writes, which needs no lock to read.
   const log_content& content() const { return shared_->content; }
 

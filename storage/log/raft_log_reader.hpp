@@ -5,6 +5,7 @@
 // A log that cannot be read ends the process: whoever asks cannot go on without the answer.
 #pragma once
 
+#include <atomic>
 #include <cstdint>
 #include <memory>
 #include <mutex>
@@ -21,6 +22,7 @@ namespace troupe::storage {
 struct shared_log_content {
   std::mutex mutex;
   log_content content;
+  std::atomic<std::uint64_t> file_bytes{0};
 };
 
 class raft_log_reader final : public log_view {
@@ -38,6 +40,8 @@ class raft_log_reader final : public log_view {
   messages::HardState hard_state() const;
   // How much stands behind an entry, on the disk.
   std::uint64_t bytes_after(messages::log_index index) const;
+  // The size of all segments.
+  std::uint64_t file_bytes() const { return shared_->file_bytes; }
 
  private:
   template <class Query>

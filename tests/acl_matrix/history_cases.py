@@ -1,4 +1,4 @@
-"""Atomic KV changes and KV history. Consul has neither, so the cases track their prefixes and the seed does not."""
+"""Atomic KV changes, KV history and quotas. Consul has none of them, so the cases track their prefixes and the seed does not."""
 
 import base64
 import uuid
@@ -51,6 +51,10 @@ def untrack_case(prefix):
     return Case(f"DELETE /v1/kv-history/tracked?prefix={prefix}", prepare=lambda agent: track(agent, [prefix]), in_consul=False)
 
 
+def set_quota(agent):
+    agent.manage("PUT", "/v1/kv-quota?prefix=outside/&max-keys=1000000")
+
+
 HISTORY = [
     *apply_cases("prefix=app/", "of key-open", entries(OPEN)),
     *apply_cases("prefix=app/", "of key-open and key-secret", entries(OPEN, SECRET)),
@@ -68,4 +72,7 @@ HISTORY = [
     *history_cases("PUT /v1/kv-history/tracked?prefix={}&max-age=24h", PREFIXES),
     *history_cases("DELETE /v1/kv-history/changes?prefix={}", PREFIXES),
     *(untrack_case(prefix) for prefix in PREFIXES),
+    Case("GET /v1/kv-quota", prepare=set_quota, in_consul=False),
+    Case("PUT /v1/kv-quota?prefix=outside/&max-keys=1000000", in_consul=False),
+    Case("DELETE /v1/kv-quota?prefix=outside/", prepare=set_quota, in_consul=False),
 ]

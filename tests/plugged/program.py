@@ -26,8 +26,8 @@ def find(name):
 class program:
     """program(name) makes the folder; write() puts files there; start() begins, close() ends all of it."""
 
-    def __init__(self, name, user=None):
-        self.path = find(name)
+    def __init__(self, name, user=None, path=None):
+        self.path = path or find(name)
         self.home = pathlib.Path(tempfile.mkdtemp(prefix=f"troupe-{name}-"))
         # Some insist on not being root; whoever is somebody else already stays so.
         self.user = user if os.geteuid() == 0 else None

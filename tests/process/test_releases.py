@@ -66,7 +66,7 @@ def expect_all_that_was_stored(server):
     assert [each["Name"] for each in server.get("/v1/query").json()] == ["nearest-web"]
 
 
-@pytest.mark.parametrize("archive", ["format_1", "format_2", "state_format_2", "state_format_3", "state_format_4", "state_format_5"])
+@pytest.mark.parametrize("archive", ["format_1", "format_2", "state_format_2", "state_format_3", "state_format_4", "state_format_5", "state_format_6"])
 def test_opens_whole(server_on, archive):
     server = server_on(archive)
     expect_all_that_was_stored(server)
@@ -249,3 +249,29 @@ def test_a_snapshot_of_0_13_0_is_restored(server_on):
     assert server.put("/v1/agent/service/register", service).status == 200
     assert server.put("/v1/snapshot", (RELEASES / "release_0_13_0.snap").read_bytes()).status == 200
     expect_the_state_of_0_13_0(server)
+
+
+def expect_the_quotas_of_state_format_6(server):
+    """release_0_13_0, finalized by 0.14.0: the first quota is in its Raft snapshot, and the second and a key follow in its log."""
+    expect_the_state_of_0_13_0(server)
+    assert server.get("/v1/kv-quota").json() == [
+        {"Prefix": "conf/", "MaxBytes": 1000, "MaxKeys": 0, "Bytes": 14, "Keys": 2},
+        {"Prefix": "tenant/", "MaxBytes": 0, "MaxKeys": 1, "Bytes": 9, "Keys": 1},
+    ]
+    assert server.put("/v1/kv/tenant/b").status == 413
+
+
+def test_state_format_6_opens_with_its_quotas(server_on):
+    server = server_on("state_format_6")
+    expect_the_quotas_of_state_format_6(server)
+    server.kill()
+    server.start()
+    expect_the_quotas_of_state_format_6(server)
+    assert server.get("/v1/operator/upgrade/status").json()["FeatureLevel"] == 10
+
+
+def test_a_snapshot_of_state_format_6_is_restored_with_its_quotas(server_on):
+    server = server_on("release_0_13_0")
+    assert server.put("/v1/operator/upgrade/finalize").status == 200
+    assert server.put("/v1/snapshot", (RELEASES / "state_format_6.snap").read_bytes()).status == 200
+    expect_the_quotas_of_state_format_6(server)

@@ -18,9 +18,12 @@ from support.upgrades import (
     check_level_8_works,
     check_level_9_is_refused,
     check_level_9_works,
+    check_level_10_is_refused,
+    check_level_10_works,
     current_version,
     level_8_snapshot,
     level_9_snapshot,
+    level_10_snapshot,
     level_and_rollback,
     refusal,
     tables_of,
@@ -66,7 +69,7 @@ def test_only_finalizing_changes_the_level(agents, upgraded):
     assert upgraded.put("/v1/snapshot", old_snapshot).status == 200
     recover_alone(upgraded)
     assert run(upgraded, "operator upgrade status").stdout.splitlines() == [
-        "Feature level: 7 (latest: 9)",
+        "Feature level: 7 (latest: 10)",
         "Rollback:      possible",
         "Finalize:      ready",
         "",
@@ -81,7 +84,7 @@ def test_only_finalizing_changes_the_level(agents, upgraded):
     for snapshot in (new_snapshot, old_snapshot):
         assert upgraded.put("/v1/snapshot", snapshot).status == 200
     recover_alone(upgraded)
-    assert level_and_rollback(upgraded) == (9, "impossible")
+    assert level_and_rollback(upgraded) == (10, "impossible")
     check_level_8_works(upgraded)
     check_level_9_works(upgraded)
 
@@ -96,18 +99,30 @@ def test_kv_history_waits_for_finalizing_after_0_12_0(agents, at_level_8):
         assert done.returncode == 1 and "troupe operator upgrade finalize" in done.stderr, done.stderr
     recover_alone(server)
     assert run(server, "operator upgrade status").stdout.splitlines()[:3] == [
-        "Feature level: 8 (latest: 9)",
+        "Feature level: 8 (latest: 10)",
         "Rollback:      possible",
         "Finalize:      ready",
     ]
 
     assert run(server, "operator upgrade finalize").returncode == 0
-    assert level_and_rollback(server) == (9, "impossible")
+    assert level_and_rollback(server) == (10, "impossible")
     assert server.put("/v1/snapshot", with_history).status == 200
     assert [each["Prefix"] for each in server.get("/v1/kv-history/tracked").json()] == ["level9/"]
     assert server.put("/v1/snapshot", (RELEASES / "release_0_12_0.snap").read_bytes()).status == 200
     assert server.get("/v1/kv-history/tracked").json() == []
     check_level_9_works(server)
+
+
+def test_quotas_wait_for_finalizing_after_0_13_0(agents, tmp_path):
+    server, with_quota = server_on(agents, "release_0_13_0", tmp_path / "data"), level_10_snapshot(agents)
+    check_level_9_works(server)
+    check_level_10_is_refused(server, with_quota)
+    assert level_and_rollback(server) == (9, "possible")
+    assert server.put(FINALIZE).status == 200
+    assert "kv_quotas" not in tables_of(server.get("/v1/snapshot").body)
+    assert server.put("/v1/snapshot", with_quota).status == 200
+    assert server.put("/v1/kv/level10/a").status == 413
+    check_level_10_works(server)
 
 
 def test_a_snapshot_has_the_tables_of_0_12_0_until_a_prefix_is_tracked(agents, at_level_8):

@@ -60,6 +60,7 @@ def preparations():
         prepare("js"),
         prepare("kubernetes", locks=("micromamba",)),
         prepare("seaweedfs", locks=("micromamba",)),
+        prepare("vault", locks=("micromamba",)),
         prepare("go_compiler", needs=("prepare python",)),
         prepare("official", needs=("prepare go_compiler",), **compiles),
         prepare("plugged", needs=("prepare go_compiler", "install plugged packages"), **compiles),

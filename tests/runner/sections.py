@@ -87,7 +87,8 @@ def default_jobs(slots):
     early = (*not_alone, *(f"--ignore={file}" for file in late))
     official = ["python3", TESTS / "clients/official/run.py", os.environ["TROUPE"], f"--jobs={quarter}"]
     go = ["go", "test", "-C", TESTS / "clients/go", "-v", "-count=1", "./..."]
-    plugged = {"needs": (*AGENT_AND_PYTHON, "prepare plugged"), "environment": {"PATH": f"{BUILD / 'plugged'}:{os.environ['PATH']}"}}
+    plugged_path = f"{BUILD / 'plugged'}:{os.environ['PATH']}"
+    plugged = {"needs": (*AGENT_AND_PYTHON, "prepare plugged", "prepare vault"), "environment": {"PATH": plugged_path}}
     return [
         Pytest(**process, options=early, workers=half, slots=half, timeout=300, needs=(*AGENT_AND_PYTHON, *servers)),
         unit(min(CORES, quarter)),

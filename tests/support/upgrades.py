@@ -21,6 +21,7 @@ LEVEL_9_REQUESTS = {
     "/v1/kv-history/tracked?prefix=level9/": None,
     "/v1/kv-apply?prefix=level9/": {"Entries": [{"Key": "level9/a", "Value": "MQ=="}]},
 }
+QUOTA = "/v1/kv-quota?prefix=level10/&max-bytes=1"
 HISTORY_TABLES = {"kv_tracked", "kv_history"}
 
 
@@ -71,6 +72,25 @@ def level_9_snapshot(agents):
     """Of a new cluster, with history."""
     server = agents()
     check_level_9_works(server)
+    snapshot = server.get("/v1/snapshot").body
+    server.kill()
+    return snapshot
+
+
+def check_level_10_is_refused(agent, snapshot):
+    for path, body in {QUOTA: None, "/v1/snapshot": snapshot}.items():
+        assert "troupe operator upgrade finalize" in refusal(agent, path, "upgrade_not_finalized", body)
+
+
+def check_level_10_works(agent):
+    assert ask(agent, "PUT", QUOTA, ROOT).status == 200
+    assert ask(agent, "PUT", "/v1/kv/level10/a", ROOT).status == 413
+
+
+def level_10_snapshot(agents):
+    """Of a new cluster, with a quota."""
+    server = agents()
+    check_level_10_works(server)
     snapshot = server.get("/v1/snapshot").body
     server.kill()
     return snapshot

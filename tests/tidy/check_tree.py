@@ -31,11 +31,11 @@ BANNED = [
      "a range-for does not keep a temporary shared_ptr alive: give it a name"),
     # A sink of spdlog takes its lock as a type; readers of the Raft log on other threads share its index.
     # All I/O threads share the last DNS results, the cached lists, the journal that updates them, and query and traffic counts.
-    # The log and the state machine share the disk reserve.
+    # The log and the state machine share the disk reserve; a snapshot excludes an installation.
     (r"std::thread\b(?!::hardware_concurrency)|std::mutex\b",
      ("actors/runtime/", "actors/telemetry/", "bench/", "tests/", "deploy/agent/logging/log_lines", "storage/log/raft_log_reader",
       "deploy/agent/logging/queued_sink", "gateway/dns/stale_fallback", "actors/blocking_query/list_cache", "storage/lmdb/write_journal",
-      "actors/catalog/query_metrics", "actors/topology/traffic_requests", "storage/data_dir/disk_reserve"),
+      "actors/catalog/query_metrics", "actors/topology/traffic_requests", "storage/data_dir/disk_reserve", "storage/state_machine"),
      "threads belong to actors/runtime"),
     (r"caf::(detail|scheduler|execution_unit|resumable|type_erased|(make_)?mailbox_element|(make_)?message_(id|view)|invoke_message|typed_mpi)"
      r"|current_mailbox_element|new_request_id\(|[>.]enqueue\(|\.cvals\(|\.stages\(", ("actors/runtime/", "tests/"),

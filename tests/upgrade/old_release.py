@@ -15,9 +15,6 @@ import tempfile
 RELEASES = {"0.10.0": "58a4dca", "0.11.0": "6209b4e", "0.12.0": "b33a5991", "0.13.0": "9a0da8e3"}
 LAST_RELEASE = list(RELEASES)[-1]
 BEFORE_LEVEL_8 = ["0.10.0", "0.11.0"]
-BEFORE_LEVEL_9 = [*BEFORE_LEVEL_8, "0.12.0"]
-# These have this version's feature level, so finalizing does not shut them out.
-AT_LATEST_LEVEL = [release for release in RELEASES if release not in BEFORE_LEVEL_9]
 ROOT = pathlib.Path(__file__).resolve().parents[2]
 
 

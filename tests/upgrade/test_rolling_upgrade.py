@@ -18,21 +18,25 @@ from support.sites import site
 from support.upgrades import (
     FINALIZE,
     HISTORY_TABLES,
+    QUOTA,
     STATUS,
     check_level_8_is_refused,
     check_level_8_works,
     check_level_9_is_refused,
     check_level_9_works,
+    check_level_10_is_refused,
+    check_level_10_works,
     current_version,
     level_8_snapshot,
     level_9_snapshot,
+    level_10_snapshot,
     level_and_rollback,
     refusal,
     tables_of,
 )
 from upgrade.cluster import SECONDS, Cluster, eventually, read, write
 from upgrade.load import Load
-from upgrade.old_release import AT_LATEST_LEVEL, BEFORE_LEVEL_8, BEFORE_LEVEL_9, RELEASES, old_agent
+from upgrade.old_release import BEFORE_LEVEL_8, RELEASES, old_agent
 
 pytestmark = pytest.mark.safety
 
@@ -114,6 +118,21 @@ def test_nothing_is_lost_under_load(cluster, leader):
         write(cluster.client, FINALIZE)
         check_level_8_works(cluster.client)
         check_level_9_works(cluster.client)
+        check_level_10_works(cluster.client)
+
+
+@pytest.mark.parametrize("release", ["0.13.0"])
+def test_quotas_are_refused_under_an_old_leader_and_the_rollback_stays_possible(agents, cluster):
+    snapshot = level_10_snapshot(agents)
+    *early, last = upgrade_order(cluster, "last")
+    for name in [*early, "c1"]:
+        cluster.upgrade(name)
+    assert cluster.leader() == last
+    write(cluster.client, "/v1/kv/a", "1")
+    check_level_10_is_refused(cluster.client, snapshot)
+    for name in early:
+        cluster.roll_back(name)
+    eventually(lambda: check_servers_agree(cluster), "the same state on all servers")
 
 
 @pytest.mark.parametrize("how", [signal.SIGTERM, signal.SIGKILL], ids=["stopped", "killed"])
@@ -183,7 +202,7 @@ def check_needs_a_newer_version(server):
 
 
 @pytest.mark.parametrize("source", ["log", "snapshot"])
-@pytest.mark.parametrize("release", BEFORE_LEVEL_9)
+@pytest.mark.parametrize("release", RELEASES)
 def test_an_old_server_that_joins_a_finalized_cluster_stops_without_a_vote(agents, release, source):
     dc = site(agents, "dc1")
     server = dc.server(config=FREQUENT_SNAPSHOTS)
@@ -200,7 +219,7 @@ def test_an_old_server_that_joins_a_finalized_cluster_stops_without_a_vote(agent
 
 
 @pytest.mark.parametrize("old_id", "0f")
-@pytest.mark.parametrize("release", BEFORE_LEVEL_9)
+@pytest.mark.parametrize("release", RELEASES)
 def test_a_cluster_that_bootstraps_with_an_old_server_is_not_finalized(agents, release, old_id):
     """The server with the lower ID bootstraps."""
     dc = site(agents, "dc1")
@@ -210,16 +229,18 @@ def test_a_cluster_that_bootstraps_with_an_old_server_is_not_finalized(agents, r
     assert f"dc1-s2 runs {release}" in refusal(server, FINALIZE, "servers_not_upgraded")
     if release in BEFORE_LEVEL_8:
         refusal(server, "/v1/operator/cluster/adopt", "upgrade_not_finalized")
-    refusal(server, "/v1/kv-history/tracked?prefix=app/", "upgrade_not_finalized")
+    if release != "0.13.0":
+        refusal(server, "/v1/kv-history/tracked?prefix=app/", "upgrade_not_finalized")
+    refusal(server, QUOTA, "upgrade_not_finalized")
 
 
 @pytest.mark.parametrize("old_id", "0f")
-@pytest.mark.parametrize("release", AT_LATEST_LEVEL)
-def test_an_old_server_of_the_same_level_bootstraps_and_joins_with_all_features(agents, release, old_id):
+@pytest.mark.parametrize("release", ["0.13.0"])
+def test_an_old_server_bootstraps_and_joins_with_the_features_of_its_level(agents, release, old_id):
     dc, binary = site(agents, "dc1"), str(old_agent(release))
     server = dc.server(f"-node-id=8{ROOT[1:]}", expect=2, wait=False)
     dc.server(f"-node-id={old_id}{ROOT[1:]}", expect=2, binary=binary)
-    eventually(lambda: check_level_9_works(server), "the features of the latest level")
+    eventually(lambda: check_level_9_works(server), "the features of its level")
     late = dc.server(expect=0, binary=binary)
     wait_for(lambda: len(voters(server)) == 3, SECONDS, what="the old server's vote")
     assert read(late, "/v1/kv/level9/a?stale") == read(server, "/v1/kv/level9/a")
@@ -464,9 +485,7 @@ def test_the_problem_list_follows_the_upgrade(cluster, release):
         cluster.upgrade(name)
     if release in BEFORE_LEVEL_8:
         problem(cluster.servers[first], "agent_version", Node="c1")
-    if release in BEFORE_LEVEL_9:
-        problem(cluster.servers[first], "upgrade", Title="The upgrade is not finalized")
+    problem(cluster.servers[first], "upgrade", Title="The upgrade is not finalized")
     cluster.upgrade("c1")
-    if release in BEFORE_LEVEL_9:
-        write(cluster.client, FINALIZE)
+    write(cluster.client, FINALIZE)
     all_clear(cluster.client)

@@ -359,7 +359,10 @@ void local_registry_state::on_not_proposed(const caf::error& why, const step_gro
     core_->on_no_leader();
   // What is refused for itself would only be refused again, and hold up other changes; the next
   // comparison finds the item.
-  if (is_for_itself) {
+  if (failed.reason == m::error_reason::quota_exceeded) {  // another instance may leave soon
+    note_rejection(sending_.steps[group.front()], failed);
+    sending_.outcome = std::max(sending_.outcome, send_outcome::refused);
+  } else if (is_for_itself) {
     mark_done(*state_, sending_.steps[group.front()]);
     note_rejection(sending_.steps[group.front()], failed);
   } else {

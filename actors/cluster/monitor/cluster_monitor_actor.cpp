@@ -200,7 +200,7 @@ class cluster_monitor_state {
 
   void survey_peers() {
     const bool is_urgent = with_.server->has_rival() || latest_.own.status.low_on_space() ||
-                           with_.server->quorum_lacks_space();
+                           with_.server->space().quorum_lacks_space;
     if (!begin_survey(watches_[with_.datacenter], is_urgent ? 0ms : quiet_survey_interval))
       return;
     self_->request(with_.raft_peer, caf::infinite, as_this_node<m::RaftStatusQuery>())
@@ -336,7 +336,8 @@ class cluster_monitor_state {
     for (auto& found : latest_.conditions())
       raise_condition(std::move(found), finding_lifetime);
     exclude_foreign_servers();
-    with_.server->set_quorum_lacks_space(latest_.quorum_lacks_space());
+    with_.server->space().quorum_lacks_space = latest_.quorum_lacks_space();
+    with_.server->space().quorum_limit = latest_.quorum_state_limit();
     m::TransferRaftLeadership transfer;
     transfer.set_id(latest_.successor_with_space());
     if (!transfer.id().empty())

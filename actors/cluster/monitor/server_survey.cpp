@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <chrono>
 #include <ctime>
+#include <functional>
 #include <tuple>
 
 #include <fmt/chrono.h>
@@ -10,6 +11,7 @@
 
 #include "actors/runtime/seen_state.hpp"
 #include "messages/cluster/link.pb.h"
+#include "messages/text/byte_size.hpp"
 
 namespace troupe::actors::cluster_monitor {
 
@@ -29,6 +31,29 @@ surveyed_list responding_voters(const server_survey& survey) {
       voters.push_back(&other);
   }
   return voters;
+}
+
+// A server before 0.14.0 reports none.
+std::uint64_t state_limit_of(const messages::RaftStatus& status) {
+  return status.state_limit_bytes() == 0 ? UINT64_MAX : status.state_limit_bytes();
+}
+
+bool is_full(const messages::RaftStatus& status) {
+  return status.low_on_space() || status.state_bytes() >= state_limit_of(status);
+}
+
+std::optional<condition> disk_condition(const surveyed_server& server) {
+  const auto& status = server.status;
+  if (!is_full(status))
+    return std::nullopt;
+  condition full{
+      "disk_full", server.node, "The disk of server " + server.node + " is full", {}, true};
+  if (!status.low_on_space()) {
+    full.cause = "It has room for a state of " +
+                 messages::byte_size_text(status.state_limit_bytes()) + " and its snapshots";
+    full.caused_by = {problem_id("state_size")};
+  }
+  return full;
 }
 
 std::uint64_t last_log_index(const surveyed_list& servers) {
@@ -200,9 +225,8 @@ std::vector<condition> server_survey::conditions() const {
     found.push_back(conflict_with(own_cluster(), servers));
   if (auto blocked = incomplete_logs(*this))
     found.push_back(*std::move(blocked));
-  if (own.status.low_on_space())
-    found.push_back(
-        {"disk_full", own.node, "The disk of server " + own.node + " is full", {}, true});
+  if (auto full = disk_condition(own))
+    found.push_back(*std::move(full));
   return found;
 }
 
@@ -226,11 +250,24 @@ bool server_survey::quorum_lacks_space() const {
   return low > 0 && 2 * (std::ssize(voters) - low) <= configured_voters(*this);
 }
 
+std::uint64_t server_survey::quorum_state_limit() const {
+  std::vector<std::uint64_t> limits;
+  for (const auto* voter : responding_voters(*this))
+    limits.push_back(state_limit_of(voter->status));
+  std::ranges::sort(limits, std::greater<>());
+  const auto last_of_quorum = static_cast<std::size_t>(configured_voters(*this) / 2);
+  return last_of_quorum < limits.size() ? limits[last_of_quorum] : UINT64_MAX;
+}
+
 std::string server_survey::successor_with_space() const {
-  if (!own.status.is_leader() || !own.status.low_on_space() || quorum_lacks_space())
+  // Equal volumes differ a little, which is not worth an election.
+  const auto wanted = own.status.state_bytes() + (own.status.state_bytes() / 8);
+  if (!own.status.is_leader() || !is_full(own.status) || quorum_lacks_space() ||
+      quorum_state_limit() < wanted)
     return {};
   for (const auto* voter : responding_voters(*this)) {
-    if (!voter->status.low_on_space() && !voter->status.stopping() && voter->report().is_live())
+    if (!is_full(voter->status) && state_limit_of(voter->status) >= wanted &&
+        !voter->status.stopping() && voter->report().is_live())
       return voter->id;
   }
   return {};

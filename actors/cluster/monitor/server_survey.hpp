@@ -42,6 +42,8 @@ struct server_survey {
   // none.
   const surveyed_server* diverged() const;
   bool quorum_lacks_space() const;
+  // The largest state that the volumes of a quorum have room for.
+  std::uint64_t quorum_state_limit() const;
   // For a leader that is low on space; empty: none.
   std::string successor_with_space() const;
 };

@@ -144,7 +144,9 @@ class state_restorer_state {
     proposal.mutable_context()->set_any_cluster(true);
     auto& command = *proposal.mutable_command();
     const auto level = storage::feature_level_of(now_->step);
-    if (level > m::feature_level_of_0_12_0)
+    if (level > m::kv_history_feature_level)
+      *command.mutable_level_10_restore() = now_->step;
+    else if (level > m::feature_level_of_0_12_0)
       *command.mutable_level_9_restore() = now_->step;
     else if (level > m::compatible_feature_level)
       *command.mutable_newer_restore() = now_->step;
@@ -166,7 +168,9 @@ class state_restorer_state {
     const bool is_late = self_->clock().now() - now_->since >= limits::snapshot_restore_patience;
     const bool is_refused = why.code == errc::no_leader || why.code == errc::too_many_requests ||
                             why.reason == m::error_reason::rate_limited;
-    if (!may_pass(why.code) || is_late || (!now_->has_begun && is_refused))
+    // The staged rows hold the space that other writes lack.
+    const bool lacks_space = why.reason == m::error_reason::disk_full;
+    if (!may_pass(why.code) || is_late || lacks_space || (!now_->has_begun && is_refused))
       return end(why);
     now_->has_begun = now_->has_begun || why.code != errc::no_leader;
     now_->may_be_done = now_->step.has_finish();

@@ -237,6 +237,7 @@ struct server_actors : node_base, server_handles {
   void start_replicators(const actors::router_actor& router);
   void start_leader_duties(const actors::router_actor& router);
   std::optional<raft_departure> departure() const;  // unset on a client agent
+  void apply(const agent_config& wanted) const;     // any thread
 
  private:
   messages::result<void> start_raft();

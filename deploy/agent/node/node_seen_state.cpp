@@ -11,7 +11,6 @@
 #include "deploy/agent/node/copy_check.hpp"
 #include "deploy/agent/node/node_parts.hpp"
 #include "deploy/agent/node/seen_state_files.hpp"
-#include "storage/data_dir/disk_reserve.hpp"
 
 namespace troupe::agent {
 
@@ -64,7 +63,6 @@ void rpc_actors::track_seen_state(actors::link::link_options& options) {
   auto& home = *host.threads.front();
   home.post([&home, files, &seen, server = options.server] {
     repeat_disk_work(home, [files, &seen, server] {
-      storage::process_disk_reserve().refresh();
       files->save(seen, false);
       if (server != nullptr)
         files->save_marker(*server);

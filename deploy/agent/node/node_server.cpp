@@ -84,9 +84,20 @@ result<void> server_actors::start() {
   return start_snapshot_schedule();
 }
 
+void server_actors::apply(const agent_config& wanted) const {
+  const auto limit = [](std::int64_t given) {
+    return given > 0 ? static_cast<std::uint64_t>(given) : actors::state_space::unlimited;
+  };
+  snapshots->store(std::make_shared<actors::raft::snapshot_rules>(wanted.raft_snapshots()));
+  auto& space = view.leads.space();
+  space.configured_limit = limit(std::int64_t{wanted.limits.state_size_mb} << 20U);
+  space.instances_per_service = limit(wanted.limits.instances_per_service);
+}
+
 result<void> server_actors::start_raft() {
   actors::raft::raft_group_needs needs;
   needs.storage = data.storage;
+  needs.data_dir = data.directory->path();
   needs.options = raft_options_of(config, data.id);
   data.give_cluster(needs);
   needs.options.served_newer_state = has_served_newer_state(data.directory->path());
@@ -98,7 +109,7 @@ result<void> server_actors::start_raft() {
     needs.access_changed = [known = security.state_access] { known->changed(); };
   needs.send_to_server = actors::link::raft_sender(view.servers);
   needs.find_server = view.raft_peer_finder();
-  snapshots->store(std::make_shared<actors::raft::snapshot_rules>(config.raft_snapshots()));
+  apply(config);
   needs.rules = snapshots;
   raft_threads = std::make_unique<actors::raft::raft_threads>(*host.system);
   needs.threads = raft_threads.get();
@@ -119,7 +130,8 @@ result<void> server_actors::start_raft() {
   host.own(actors::expiry::spawn_key_expirer(*host.system, {.state = &data.storage.machine->state(),
                                                             .raft_peer = raft.peer,
                                                             .state_machine = raft.state_machine,
-                                                            .unix_now_ns = actors::unix_now_ns}));
+                                                            .unix_now_ns = actors::unix_now_ns,
+                                                            .space = &view.leads.space()}));
   return {};
 }
 

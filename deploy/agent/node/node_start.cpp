@@ -180,7 +180,7 @@ result<void> agent_actors::register_configured() {
 // What a reload changes while the agent runs; any thread.
 void agent_actors::apply(const agent_config& wanted) const {
   const auto& given = wanted.limits;
-  server.snapshots->store(std::make_shared<actors::raft::snapshot_rules>(wanted.raft_snapshots()));
+  server.apply(wanted);
   naming->store(std::make_shared<actors::metrics_naming>(
       metrics_naming(config.telemetry, wanted.telemetry.prefix_filter)));
   const auto& rates = given.request_limits;

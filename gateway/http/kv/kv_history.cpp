@@ -7,6 +7,7 @@
 #include <fmt/format.h>
 
 #include "gateway/http/kv/kv_key.hpp"
+#include "gateway/http/kv/strict_request.hpp"
 #include "gateway/http/page.hpp"
 #include "messages/command.pb.h"
 #include "messages/go_compat/go_duration.hpp"
@@ -22,19 +23,6 @@ namespace {
 
 m::failure bad_history_request(std::string why) {
   return {m::errc::bad_request, std::move(why)};
-}
-
-// Ignoring a misspelled ?dry-run or ?before would destroy data.
-m::result<void> refuse_other_parameters(const api_request& http,
-                                        std::initializer_list<std::string_view> own) {
-  constexpr std::string_view common[] = {"dc",         "token", "pretty",   "stale",
-                                         "consistent", "ns",    "partition"};
-  for (const auto& each : http.query) {
-    if (std::ranges::count(own, each.name) + std::ranges::count(common, each.name) == 0)
-      return bad_history_request(fmt::format("Unknown parameter {}: this request takes {}",
-                                             m::go_quote(each.name), fmt::join(own, ", ")));
-  }
-  return {};
 }
 
 // These are parameters, since a path would be cleaned.
@@ -124,12 +112,6 @@ m::result<void> check_tracking_request(const api_request& http, m::KvTrackingWri
   if (verb == m::KvTrackingWrite::PURGE)
     return refuse_other_parameters(http, {"prefix", "before"});
   return refuse_other_parameters(http, {"prefix"});
-}
-
-api_response refusal_response(const m::CommandResult& outcome) {
-  return render_failure(
-      {outcome.code() == 0 ? m::errc::failed : static_cast<m::errc>(outcome.code()),
-       outcome.error(), m::reason_numbered(outcome.reason())});
 }
 
 }  // namespace

@@ -1,6 +1,7 @@
 // The routes of this folder's endpoints.
 #include "gateway/http/kv/kv.hpp"
 #include "gateway/http/kv/kv_history.hpp"
+#include "gateway/http/kv/kv_quota.hpp"
 #include "gateway/http/route_table.hpp"
 
 namespace troupe::gateway::routing {
@@ -48,6 +49,7 @@ constexpr route all_kv_routes[] = {
     {"/v1/kv-history/changes", {{get<kv_changes_read>, del<kv_purge>}}, plain_route},
     {"/v1/kv-history/diff", {{get<kv_diff_read>}}},
     {"/v1/kv-history/values", {{get<kv_values_read>}}},
+    {"/v1/kv-quota", {{get<kv_quotas_read>, put<kv_quota_write>, del<kv_quota_delete>}}, plain_route},
 };
 // clang-format on
 

@@ -18,7 +18,6 @@ from faults.chaos.workers import Worker, running, suspended
 from faults.frozen_disk import ext4_disk, frozen
 from support.agent import BINARY, wait_for
 from support.upgrades import STATUS
-from upgrade.old_release import AT_LATEST_LEVEL, LAST_RELEASE
 
 
 def data_of(node):
@@ -240,7 +239,7 @@ def mix_versions(run, node, fault):
     servers, client = run.topology.servers_beside(node), run.topology.datacenters[node.datacenter].nodes[-1]
     status = retry(servers, "GET", STATUS, until=lambda got: got.status == 200 and got.json()["Rollback"] != "unknown").json()
     # A rebuild or a start from a snapshot finalizes the datacenter, which shuts out a server of a lower feature level.
-    switched = [node, client] if LAST_RELEASE in AT_LATEST_LEVEL or status["Rollback"] == "possible" else [client]
+    switched = [node, client] if status["Rollback"] == "possible" else [client]
     for binary in (last_release(), BINARY):
         start = run.history.now()
         with killed(run, switched):

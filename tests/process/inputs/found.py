@@ -38,6 +38,8 @@ def everything(agent):
         found["key", key] = entry
     for each in rows("/v1/kv-history/tracked"):  # not its changes: an expiring key may add one at any time
         found["tracked prefix", each["Prefix"]] = (each["MaxAge"], each["MaxBytes"])
+    for each in rows("/v1/kv-quota"):
+        found["quota", each["Prefix"]] = (each["MaxBytes"], each["MaxKeys"])
     for node in rows("/v1/catalog/nodes"):
         found["node", shown(node["Node"])] = node
     own = {kind: agent.get(f"/v1/agent/{kind}s").json() for kind in ("service", "check")}

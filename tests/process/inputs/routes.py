@@ -152,6 +152,7 @@ ROUTES = {
     "/v1/kv-apply": route(None, "dc dry-run pretty", loose_scope(), PUT=kv_change),
     "/v1/kv-history/rollback": route(None, "dc dry-run pretty", loose_scope(b"to"), PUT=change_options),
     "/v1/kv-history/tracked": route(None, READ + " max-age max-bytes", tracked_prefix),
+    "/v1/kv-quota": route(None, READ + " max-bytes max-keys", tracked_prefix),
     "/v1/kv-history/changes": route(None, READ + " limit after before", loose_scope()),
     "/v1/kv-history/diff": route(None, READ + " to", loose_scope(b"from")),
     "/v1/kv-history/values": route(None, READ, loose_scope(b"at")),

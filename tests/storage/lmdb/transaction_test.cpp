@@ -221,5 +221,26 @@ TEST(environment, that_is_no_lmdb_file_is_corrupt_and_named) {
   EXPECT_NE(env.error().detail.find("data.mdb"), std::string::npos);
 }
 
+TEST(transaction, erases_exactly_the_rows_under_a_prefix_of_any_length) {
+  const temporary_directory directory;
+  const auto env = open_environment(directory);
+  std::map<std::string, std::uint64_t> model;
+  std::mt19937 random(1);
+  for (std::uint64_t round = 0; round < 200; ++round) {
+    auto txn = write_transaction::open(*env);
+    ASSERT_TRUE(txn);
+    for (int added = 0; added < 20; ++added) {
+      const auto key = random_key(random);
+      txn->put<kv_tombstone_table>(key, model[key] = round);
+    }
+    const auto prefix = random_key(random);
+    txn->erase_rows(kv_tombstone_table::slot, prefix, {},
+                    [](const whole_row& /*row*/) { return row_verdict::erase; });
+    std::erase_if(model, [&](const auto& each) { return each.first.starts_with(prefix); });
+    ASSERT_EQ(scanned(*txn, ""), modelled(model, ""));
+    ASSERT_TRUE(txn->commit());
+  }
+}
+
 }  // namespace
 }  // namespace troupe::storage::tests::transaction_cases

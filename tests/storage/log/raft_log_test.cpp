@@ -196,16 +196,14 @@ TEST_F(damaged_log_test, does_not_take_one_segment_for_another) {
 
 TEST_F(raft_log_test, keeps_no_more_bytes_behind_a_snapshot_than_it_may) {
   log_.reset();
-  const auto log = raft_log::open(
-      *directory_,
-      {.segment_bytes = 100'000, .prepared_bytes = 4096, .trailing_bytes_max = 200'000});
+  const auto log = raft_log::open(*directory_, {.segment_bytes = 100'000, .prepared_bytes = 4096});
   ASSERT_TRUE(log);
   std::uint64_t used_max = 0;
   for (std::uint64_t i = 1; i <= 2000; ++i) {
     ASSERT_TRUE((*log)->append(std::vector{entry(i, 1, std::string(10'000, 'd'))}));
     if (i % 20 != 0)
       continue;
-    ASSERT_TRUE((*log)->compact({i}, 1'000'000));
+    ASSERT_TRUE((*log)->compact({i}, 1'000'000, 200'000));
     EXPECT_EQ((*log)->view().first_index().value, i < 20 ? 1 : i - 18);
     EXPECT_LE((*log)->view().bytes_after((*log)->view().snapshot_index()), 200'000u);
     std::uint64_t used = 0;

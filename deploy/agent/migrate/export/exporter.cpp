@@ -157,6 +157,8 @@ void export_data_row(exporter& to, const saved_state& state) {
     return to.report_loss("Peerings and their imports are left out.", peering->name());
   if (const auto tracking = state.row<kv_tracked_table>())
     return to.report_loss("The history of these prefixes is left out.", tracking->prefix());
+  if (const auto quota = state.row<kv_quota_table>())
+    return to.report_loss("The quotas of these prefixes are left out.", quota->prefix());
   const auto slot = state.where().first;
   const auto row = whole_row_of(state.where().second, state.bytes());
   if (!row)  // the archive's reader has refused it

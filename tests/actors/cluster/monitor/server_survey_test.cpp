@@ -110,5 +110,18 @@ TEST(server_survey, a_full_leader_hands_over_only_to_a_quorum_with_space) {
   EXPECT_EQ(survey.successor_with_space(), "");
 }
 
+TEST(server_survey, the_state_may_grow_as_far_as_a_quorum_has_room) {
+  auto survey = healthy();
+  EXPECT_EQ(survey.quorum_state_limit(), UINT64_MAX) << "servers before 0.14.0 report no limit";
+  survey.own.status.set_state_bytes(1000);
+  survey.own.status.set_state_limit_bytes(1000);
+  survey.others[0].status.set_state_limit_bytes(1010);
+  survey.others[1].status.set_state_limit_bytes(9000);
+  EXPECT_EQ(survey.quorum_state_limit(), 1010U);
+  EXPECT_EQ(survey.successor_with_space(), "") << "it would gain too little";
+  survey.others[0].status.set_state_limit_bytes(5000);
+  EXPECT_EQ(survey.successor_with_space(), "b");
+}
+
 }  // namespace
 }  // namespace troupe::actors::cluster_monitor::survey_cases

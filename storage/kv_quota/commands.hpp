@@ -1,0 +1,15 @@
+// The log command of KV quotas.
+#pragma once
+
+#include "messages/cluster/feature_level.hpp"
+#include "messages/kv/kv_quota.pb.h"
+#include "storage/apply.hpp"
+
+namespace troupe::storage {
+
+template <>
+struct command_traits<messages::KvQuotaWrite> : at_feature_level<messages::quota_feature_level> {
+  static messages::CommandResult apply(apply_context& batch, messages::KvQuotaWrite& command);
+};
+
+}  // namespace troupe::storage
