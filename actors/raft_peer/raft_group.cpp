@@ -18,6 +18,7 @@
 #include "actors/runtime/spawn_metered.hpp"
 #include "messages/error_reason.hpp"
 #include "messages/limits/freshness.hpp"
+#include "storage/data_dir/disk_reserve.hpp"
 #include "storage/data_dir/remedy.hpp"
 
 namespace troupe::actors::raft {
@@ -49,7 +50,14 @@ std::chrono::milliseconds age_at_start(const raft_storage& opened) {
 messages::result<void> recover_state(raft_group_needs& needs) {
   auto& machine = *needs.storage.machine;
   const auto& log = needs.storage.log->view();
-  if (auto replayed = machine.replay(log, machine.planned_replay().committed); !replayed)
+  const auto replay = [&] { return machine.replay(log, machine.planned_replay().committed); };
+  auto replayed = replay();
+  // These entries may have used the reserve before. Beyond it, an error is better than a hang.
+  for (auto& reserve = storage::process_disk_reserve();
+       !replayed && replayed.error().reason == messages::error_reason::disk_full &&
+       reserve.held() > 0 && reserve.make_room();)
+    replayed = replay();
+  if (!replayed)
     return with_detail(replayed.error(), "failed to apply the Raft log: " +
                                              storage::remedy_while_running(replayed.error()));
   auto& options = needs.options;

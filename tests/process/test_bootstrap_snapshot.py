@@ -89,7 +89,7 @@ def test_an_interrupted_import_is_repeated_and_a_finished_one_is_not(agents, sav
     server = site(agents, "dc2").server(f"-bootstrap-snapshot={saved / 'new'}")
     marker = server.data_dir / "import-requested"
     assert server.put("/v1/kv/new", "2").text == "true" and not marker.exists()
-    assert server.get("/v1/operator/upgrade/status").json()["FeatureLevel"] == 9
+    assert server.get("/v1/operator/upgrade/status").json()["FeatureLevel"] == 10
     server.kill()
     marker.touch()  # a crash after the commit point
     server.start()

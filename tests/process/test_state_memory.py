@@ -54,6 +54,7 @@ def test_a_crash_an_install_a_restore_and_a_delete_fit_into_twice_the_heap(agent
     request.addfinalizer(limits.close)
     snapshots = {"raft_snapshot_threshold": 500, "raft_snapshot_interval": "100ms", "raft_trailing_logs": 10}
     server = agents(config=snapshots)
+    request.addfinalizer(server.kill)  # before its cgroup is removed
     for first in range(0, KEYS, 125):
         assert server.put("/v1/txn", set_operations({f"app/{n:07}": bytes(500) for n in range(first, first + 125)})).status == 200
     limit = 2 * heap(server)

@@ -146,10 +146,9 @@ def test_nothing_is_lost_forward_back_and_forward_again(agents, release, how):
                 load.wait_for_progress()
             check_state_hashes(cluster)
             assert all(any(node.data_dir.glob("snapshots/*.snapshot")) for node in cluster.servers.values())
-        before = {"0.11.0": (7, "possible"), "0.12.0": (8, "possible")}.get(release, (9, "impossible"))
-        assert level_and_rollback(cluster.client) == before
+        assert level_and_rollback(cluster.client) == ({"0.11.0": 7, "0.12.0": 8, "0.13.0": 9}[release], "possible")
         write(cluster.client, FINALIZE)
-        assert level_and_rollback(cluster.client) == (9, "impossible")
+        assert level_and_rollback(cluster.client) == (10, "impossible")
 
 
 @pytest.mark.parametrize("how", [signal.SIGTERM, signal.SIGKILL], ids=["stopped", "killed"])
