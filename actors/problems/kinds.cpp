@@ -50,7 +50,8 @@ constexpr kind kinds[] = {
     {"upgrade", operators, "Some features of the new version are unavailable",
      "Run `troupe operator upgrade status`, upgrade the remaining servers, then finalize."},
     {"state_size", operators, "At the limit, writes that add keys or catalog entries are refused",
-     "Delete data, or add disk space. See troubleshooting.md#a-disk-is-full."},
+     "Delete keys, erase a KV history with `troupe kv purge PREFIX`, or free or add disk space. "
+     "See troubleshooting.md#a-disk-is-full."},
     {"kv_quota", everyone, "Writes that would exceed it are refused",
      "Delete keys, or raise it with `troupe kv quota{} -bytes=SIZE -keys=N`."},
     {"instance_quota", catalog, "Instances beyond the limit are not registered in the catalog",
@@ -116,8 +117,7 @@ constexpr kind kinds[] = {
      10s},
     {"disk_full", agent,
      "Without a quorum that has space, only deletes and health updates are written",
-     "Delete data, or free or add space for its data directory. See "
-     "troubleshooting.md#a-disk-is-full."},
+     "Free or add space for its data directory. See troubleshooting.md#a-disk-is-full."},
     {"external_checker", agent, "Without a checker, external checks have no current status",
      "Set external_checks.enabled on all servers, and check this agent's token. See "
      "services.md#when-external-checks-do-not-run."},
@@ -257,8 +257,12 @@ constexpr std::pair<std::string_view, std::string_view> remedies[] = {
     {"service_token",
      "Register it again with a valid token that has service:write. See "
      "acls.md#registering-services."},
+    {"service_quota",
+     "The agent retries by itself. Deregister other instances, or raise "
+     "limits.instances_per_service on the servers."},
     {"state_setting",
-     "Delete data, or raise limits.state_size_mb on the servers. See production.md#set-quotas."},
+     "Delete keys, erase a KV history with `troupe kv purge PREFIX`, or raise limits.state_size_mb "
+     "on the servers. See production.md#set-quotas."},
     {"stray_recovery",
      "To keep the cluster that kept running, run `troupe operator cluster accept` on{}, which "
      "first lists what the recovered one would lose. See troubleshooting.md#two-clusters."},

@@ -22,8 +22,6 @@ using storage::prefix_size;
 
 constexpr std::uint64_t warning_percent = 80;
 constexpr auto growth_period = 10min;
-// A smaller state is not what has filled a disk.
-constexpr std::uint64_t blamed_bytes_min = std::uint64_t{1} << 20U;
 // Bounds the scan's share of a core.
 constexpr std::uint64_t scanned_bytes_per_second = std::uint64_t{32} << 20U;
 
@@ -72,7 +70,7 @@ std::optional<m::Problem> state_problem(const state_space& space) {
   const auto bytes = space.state_bytes.load();
   const auto limit = space.limit();
   const bool is_configured = limit == space.configured_limit;
-  if (!space.is_nearly_full() || (!is_configured && bytes < blamed_bytes_min))
+  if (!space.is_nearly_full() || (!is_configured && bytes < state_space::blamed_bytes_min))
     return std::nullopt;
   const auto* const source =
       is_configured ? "limits.state_size_mb allows" : "the disks have room for";
@@ -174,6 +172,8 @@ problem_set quota_reader::problems(const may_read_prefix& may) const {
   auto detail = list_largest("Largest", prefixes_, &prefix_size::bytes, may) +
                 list_largest("New in the last 10 min", prefixes_, &prefix_size::new_bytes, may) +
                 list_largest("KV history", histories_, &prefix_size::bytes, may);
+  if (detail.empty() && !prefixes_.empty())
+    detail = "A token with key:read sees the largest prefixes here. ";
   detail.resize(detail.size() - std::min<std::size_t>(detail.size(), 2));
   state->set_detail(
       make_problem({.kind = state->kind(), .severity = {}, .title = {}, .detail = detail})

@@ -11,6 +11,7 @@ constexpr std::int64_t unit_min = std::int64_t{64} << 10U;
 constexpr std::int64_t unit_max = std::int64_t{32} << 20U;
 constexpr std::int64_t units_per_volume = 32;
 constexpr std::int64_t recovery_margin = std::int64_t{1} << 30U;
+constexpr std::int64_t snapshot_overhead = std::int64_t{64} << 10U;  // beside the tables' pages
 // The state, the snapshot that the log follows, and the next one.
 constexpr std::int64_t copies = 3;
 
@@ -44,8 +45,11 @@ reclaim_plan plan_reclaim(const disk_usage& used, const space_budget& budget, st
   const auto left = budget.headroom - wanted;
   const bool is_tight = left < std::max(budget.spare / 4, budget.unit);
   const auto gain_min = budget.unit / (left < 0 ? 8 : 2);
-  const auto snapshot_gain = used.snapshot + used.log_applied - live;
-  const bool snapshot_fits = used.available >= live + unit_min;
+  const auto snapshot_bytes = live + snapshot_overhead;
+  // Without new entries, the next snapshot would equal the last.
+  const auto snapshot_gain =
+      used.log_applied == 0 ? 0 : used.snapshot + used.log_applied - snapshot_bytes;
+  const bool snapshot_fits = used.available >= snapshot_bytes;
   // With twice the state between snapshots, they write at most half as much as the log.
   const auto snapshot_gain_min =
       std::min((2 * live) + (2 * budget.unit),

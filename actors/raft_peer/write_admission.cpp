@@ -93,6 +93,14 @@ bool ignores_state_limit(const Command& command) {
          command.has_level_9_restore() || command.has_level_10_restore();
 }
 
+// So that a full state neither locks its operator out nor stops other applications' elections.
+bool may_exceed_state_limit(const Command& command, const state_space& space) {
+  const bool is_vital = command.acl().has_token_set() ||
+                        (command.has_kv() && command.kv().verb() == messages::KvWrite::LOCK);
+  return is_vital && command.ByteSizeLong() <= small_write_bytes &&
+         space.state_bytes < space.limit() + (space.limit() / 16);
+}
+
 failure disks_are_full() {
   return {errc::failed,
           "the servers' disks are full, so only deletes and health updates are accepted: delete "
@@ -101,16 +109,19 @@ failure disks_are_full() {
 }
 
 failure state_is_full(const state_space& space) {
-  const auto* const way_out = "delete data, for which `troupe status` names the largest prefixes";
+  const auto* const way_out =
+      "delete data (`troupe status` names the largest prefixes and KV histories)";
   if (space.state_bytes < space.limit_of_volumes())
     return {errc::too_large,
             fmt::format("the state has reached limits.state_size_mb, {}: {}, or raise that setting",
                         byte_size_text(space.configured_limit), way_out),
             error_reason::quota_exceeded};
+  if (space.state_bytes < state_space::blamed_bytes_min)
+    return disks_are_full();
   return {errc::failed,
-          fmt::format("the state has reached the {} that the servers' disks have room for: {}, or "
-                      "add space",
-                      byte_size_text(space.limit_of_volumes()), way_out),
+          fmt::format(
+              "the state has {}, and the servers' disks have room for {}: {}, or free or add space",
+              byte_size_text(space.state_bytes), byte_size_text(space.limit_of_volumes()), way_out),
           error_reason::disk_full};
 }
 
@@ -124,8 +135,8 @@ result<void> check_quota(const messages::KvQuota& quota, kv_usage growth) {
                        byte_size_text(quota.max_bytes()), byte_size_text(quota.bytes()),
                        byte_size_text(static_cast<std::uint64_t>(growth.bytes)));
   else if (exceeds(quota.keys(), growth.keys, quota.max_keys()))
-    what = fmt::format("is {} keys, it holds {}, and this write adds {}", quota.max_keys(),
-                       quota.keys(), growth.keys);
+    what = fmt::format("is {} key{}, it holds {}, and this write adds {}", quota.max_keys(),
+                       quota.max_keys() == 1 ? "" : "s", quota.keys(), growth.keys);
   else
     return {};
   return failure{
@@ -226,7 +237,7 @@ result<void> admit_write(const messages::Propose& request, std::uint64_t in_flig
     return {};
   if (is_low)
     return disks_are_full();
-  if (is_full && effect->grows)
+  if (is_full && effect->grows && !may_exceed_state_limit(command, space))
     return state_is_full(space);
   if ((is_crowded || (may_fill && effect->grows)) && command.ByteSizeLong() > small_write_bytes) {
     messages::limit_reached<"raft_proposal_bytes_max">();

@@ -9,6 +9,8 @@ namespace troupe::actors {
 
 struct state_space {
   static constexpr std::uint64_t unlimited = UINT64_MAX;
+  // A smaller state is not what has filled a disk.
+  static constexpr std::uint64_t blamed_bytes_min = std::uint64_t{1} << 20U;
 
   // From the settings.
   std::atomic<std::uint64_t> configured_limit{unlimited};

@@ -70,6 +70,19 @@ def test_a_full_state_takes_all_but_growth_and_shrinks_after_a_delete(server):
     assert server.get("/v1/kv/?keys").json() == ["new"] and not (server.data_dir / "damaged").exists()
 
 
+def test_deletes_pass_when_others_fill_what_a_delete_has_freed(server):
+    assert server.put("/v1/kv/a", "1").text == "true"
+    for n in range(100):
+        assert server.put(f"/v1/kv/junk/{n}", os.urandom(100_000)).text == "true"
+    assert server.request("DELETE", "/v1/kv/junk/?recurse").text == "true"
+    wait_for(lambda: disk_use(server.data_dir) < 5 * MIB, SECONDS)
+    volume = os.statvfs(server.data_dir)
+    (server.data_dir.parent / "other").write_bytes(bytes(volume.f_bavail * volume.f_frsize - 65536))
+    problem(server, "disk_full")
+    assert "disks are full" in server.put("/v1/kv/b", "1").text
+    assert server.request("DELETE", "/v1/kv/a").text == "true"
+
+
 def test_health_from_outside_is_recorded_when_others_have_filled_the_volume(server):
     check = {"Node": "ext", "CheckID": "up", "Name": "up", "Status": "passing"}
     assert server.put("/v1/catalog/register", {"Node": "ext", "Address": "127.0.0.9", "Check": check}).status == 200
@@ -89,7 +102,8 @@ def test_a_restore_that_does_not_fit_is_refused_and_leaves_nothing(agents, serve
     for n in range(100):
         assert large.put(f"/v1/kv/large/{n}", os.urandom(400_000)).status == 200
     assert server.put("/v1/kv/kept", "1").status == 200
-    assert reason(server.put("/v1/snapshot", large.get("/v1/snapshot").body)) == "disk_full"
+    refusal = server.put("/v1/snapshot", large.get("/v1/snapshot").body)
+    assert reason(refusal) == "disk_full" and "room for this restore" in refusal.text
     writes_resume(server)
     wait_for(lambda: disk_use(server.data_dir) < 16 * MIB, SECONDS)
     assert server.get("/v1/kv/?keys").json() == ["after", "kept"]

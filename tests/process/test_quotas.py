@@ -1,5 +1,6 @@
 """The quotas of prefixes, of services, and of the whole state."""
 
+import itertools
 import json
 
 import pytest
@@ -54,6 +55,7 @@ def test_the_command_sets_lists_and_deletes(server):
         (["app/", "-bytes=ten"], "-bytes must be a size"),
         (["app/", "-byts=1"], "did you mean -bytes"),
         (["-bytes=10", "MiB", "app/"], "give one folder"),
+        (["app/*", "-keys=1"], "omit the *"),
         (["new/", "-bytes=0"], "0 means no limit"),
     ):
         done = run(server, "kv quota", *arguments)
@@ -153,7 +155,7 @@ def test_a_service_stops_at_its_limit_and_its_neighbors_go_on(agents):
     configure(server, services=[{"name": "web", "id": "local"}, {"name": "db"}])
     assert server.put("/v1/agent/reload").status == 200
     wait_for(lambda: ids("db") == ["db"])
-    assert ids("web") == ["a", "b"]
+    assert ids("web") == ["a", "b"] and "retries by itself" in problem(server, "registration")["NextStep"]
     assert server.put("/v1/catalog/deregister", {"Node": "ext", "ServiceID": "a"}).status == 200
     wait_for(lambda: ids("web") == ["b", "local"], 60)
     configure(server, limits={})
@@ -207,3 +209,15 @@ def test_a_deleted_tree_stays_in_a_smaller_history_only_while_there_is_room(agen
     writes_resume(server)
     wait_for(lambda: reason(server.get(path)) == "history_gone")
     assert fill(server, "app/", 100_000)[0] > 60
+
+
+def test_new_tokens_and_locks_have_a_margin_beyond_the_state_limit(agents):
+    server = agents(config=DENY | {"limits": {"state_size_mb": 2}})
+    wait_for(lambda: ask(server, "GET", "/v1/acl/token/self", ROOT).status == 200)
+    keys = (f"/v1/kv/app/{n}" for n in itertools.count())
+    wait_for(lambda: is_refused(ask(server, "PUT", next(keys), ROOT, bytes(20_000))), 60, every=0)
+    session = ask(server, "PUT", "/v1/session/create", ROOT).json()["ID"]
+    assert ask(server, "PUT", f"/v1/kv/lock?acquire={session}", ROOT).text == "true"
+    assert ask(server, "PUT", "/v1/acl/token", ROOT, {}).status == 200
+    wait_for(lambda: is_refused(ask(server, "PUT", f"{next(keys)}?acquire={session}", ROOT, bytes(3000))), 60, every=0)
+    assert is_refused(ask(server, "PUT", "/v1/acl/token", ROOT, {}))

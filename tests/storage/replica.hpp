@@ -17,6 +17,7 @@
 #include "storage/catalog/read_catalog.hpp"
 #include "storage/kv/read_kv.hpp"
 #include "storage/log/raft_log.hpp"
+#include "storage/meta.hpp"
 #include "storage/state_machine.hpp"
 #include "tests/support/temporary_directory.hpp"
 
@@ -146,7 +147,8 @@ class replica {
     for (std::size_t slot = 0; slot < state_tables.size(); ++slot) {
       all += std::string("== ") + state_tables[slot] + "\n";
       txn.for_each_stored(slot, [&](std::string_view key, std::string_view row) {
-        all.append(key).append(" = ").append(row).append("\n");
+        if (slot != meta_table::slot || key != meta_rows::tables)  // which set is in use is local
+          all.append(key).append(" = ").append(row).append("\n");
       });
     }
     return all;

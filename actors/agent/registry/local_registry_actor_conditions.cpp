@@ -136,6 +136,8 @@ void local_registry_state::report_rejections(bool was_compared) {
                                      .cause = rejected.why.detail});
     if (rejected.why.code == m::errc::forbidden)
       added.remedy = service == nullptr ? "agent_token" : "service_token";
+    if (rejected.why.reason == m::error_reason::quota_exceeded)
+      added.remedy = "service_quota";
     if (service != nullptr) {
       added.service = service->service();
       added.is_critical = rejected.hides_failure;

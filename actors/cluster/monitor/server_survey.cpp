@@ -42,15 +42,34 @@ bool is_full(const messages::RaftStatus& status) {
   return status.low_on_space() || status.state_bytes() >= state_limit_of(status);
 }
 
-std::optional<condition> disk_condition(const surveyed_server& server) {
-  const auto& status = server.status;
-  if (!is_full(status))
+// Equal volumes differ a little, which is worth neither a warning nor an election.
+std::uint64_t clearly_above(std::uint64_t bytes) {
+  return bytes + (bytes / 8);
+}
+
+// Its volume is the smaller one, and the state has 80 % of what fits there.
+bool is_outgrown(const server_survey& survey) {
+  const auto& status = survey.own.status;
+  const auto limit = state_limit_of(status);
+  return status.state_bytes() >= limit - (limit / 5) &&
+         survey.quorum_state_limit() >= clearly_above(limit);
+}
+
+std::optional<condition> disk_condition(const server_survey& survey) {
+  const auto& status = survey.own.status;
+  const auto& node = survey.own.node;
+  const bool is_critical = is_full(status);
+  if (!is_critical && !is_outgrown(survey))
     return std::nullopt;
-  condition full{
-      "disk_full", server.node, "The disk of server " + server.node + " is full", {}, true};
+  condition full{.kind = "disk_full",
+                 .subject = node,
+                 .title = "The disk of server " + node +
+                          (is_critical ? " is full" : " will soon be too small"),
+                 .is_critical = is_critical};
   if (!status.low_on_space()) {
-    full.cause = "It has room for a state of " +
-                 messages::byte_size_text(status.state_limit_bytes()) + " and its snapshots";
+    full.cause = fmt::format("The state has {}, and with its snapshots {} fit",
+                             messages::byte_size_text(status.state_bytes()),
+                             messages::byte_size_text(status.state_limit_bytes()));
     full.caused_by = {problem_id("state_size")};
   }
   return full;
@@ -225,7 +244,7 @@ std::vector<condition> server_survey::conditions() const {
     found.push_back(conflict_with(own_cluster(), servers));
   if (auto blocked = incomplete_logs(*this))
     found.push_back(*std::move(blocked));
-  if (auto full = disk_condition(own))
+  if (auto full = disk_condition(*this))
     found.push_back(*std::move(full));
   return found;
 }
@@ -260,9 +279,10 @@ std::uint64_t server_survey::quorum_state_limit() const {
 }
 
 std::string server_survey::successor_with_space() const {
-  // Equal volumes differ a little, which is not worth an election.
-  const auto wanted = own.status.state_bytes() + (own.status.state_bytes() / 8);
-  if (!own.status.is_leader() || !is_full(own.status) || quorum_lacks_space() ||
+  const bool is_short = is_full(own.status);
+  const auto wanted =
+      clearly_above(is_short ? own.status.state_bytes() : own.status.state_limit_bytes());
+  if (!own.status.is_leader() || (!is_short && !is_outgrown(*this)) || quorum_lacks_space() ||
       quorum_state_limit() < wanted)
     return {};
   for (const auto* voter : responding_voters(*this)) {

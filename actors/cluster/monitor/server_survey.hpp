@@ -44,7 +44,7 @@ struct server_survey {
   bool quorum_lacks_space() const;
   // The largest state that the volumes of a quorum have room for.
   std::uint64_t quorum_state_limit() const;
-  // For a leader that is low on space; empty: none.
+  // For a leader that is low on space, or soon will be; empty: none.
   std::string successor_with_space() const;
 };
 

@@ -196,6 +196,10 @@ class state_restorer_state {
       return;
     }
     auto why = outcome.error();
+    if (why.reason == m::error_reason::disk_full)
+      why.detail =
+          "the servers' disks lack the room for this restore, which needs twice the current state "
+          "plus twice the restored one: delete data, or add space";
     why.detail.insert(0, over.may_be_done ? "the outcome of the restore is unknown: " : "");
     log::warn("snapshots: restore failed: {}", why.detail);
     if (over.has_begun)

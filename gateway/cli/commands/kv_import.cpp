@@ -109,7 +109,8 @@ int write_all(const api_client& client, const std::vector<KvEntry>& entries,
       continue;
     }
     failed_request(with, "Error! Failed writing data for key " + entry.key(), done.error());
-    if (done.error().code == errc::io)  // nobody is there for the others either
+    // The others would fail alike.
+    if (done.error().code == errc::io || done.error().reason == messages::error_reason::disk_full)
       break;
   }
   if (written == entries.size())

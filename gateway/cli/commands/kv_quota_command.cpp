@@ -117,6 +117,8 @@ int kv_quota(command_context& ctx) {
   const auto prefix = folder_scope(rest.front()).name();
   if (deletes)
     return sets ? wrong_usage(ctx, "-delete excludes -bytes and -keys") : delete_quota(ctx, prefix);
+  if (sets && rest.front().ends_with('*'))
+    return wrong_usage(ctx, "a quota covers one folder and all below it, so omit the *");
   if (bytes && !messages::parse_byte_size(*bytes))
     return wrong_usage(ctx, "-bytes must be a size, such as 1048576, 10MiB or 1GB");
   api_client::parameters limits;

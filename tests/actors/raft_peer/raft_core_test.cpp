@@ -393,7 +393,7 @@ TEST(raft_core, finalizes_only_the_checked_configuration_and_only_once) {
   EXPECT_EQ(one.core->status().last.index, finalized);
   // 0.11.0 stops at any format but 0.
   for (const auto& entry : one.disk.entries({1}, 100, 1 << 20))
-    EXPECT_EQ(entry.format(), entry.index() == finalized.value ? 2U : 0U);
+    EXPECT_EQ(entry.format(), entry.index() == finalized.value ? 3U : 0U);
 }
 
 TEST(raft_core, gives_no_vote_to_a_server_below_the_finalized_level) {

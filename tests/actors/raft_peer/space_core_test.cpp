@@ -45,11 +45,19 @@ TEST(space_core, a_snapshot_is_due_once_the_log_is_twice_the_state) {
                               {.state = 500 * mib, .snapshot = 500 * mib, .log_applied = logged}));
   };
   EXPECT_FALSE(after(1000 * mib).takes_snapshot);
-  EXPECT_TRUE(after(1064 * mib).takes_snapshot);
+  EXPECT_TRUE(after(1065 * mib).takes_snapshot);
 }
 
 TEST(space_core, a_snapshot_that_cannot_fit_is_not_attempted) {
   const auto used = on_volume(256 * mib, {.state = 100 * mib, .log_applied = 100 * mib});
+  EXPECT_LT(budget_for(used).headroom, 0);
+  EXPECT_FALSE(plan_for(used).takes_snapshot);
+}
+
+// A write waits for these jobs.
+TEST(space_core, a_shortage_does_not_repeat_the_last_snapshot) {
+  auto used = on_volume(64 * mib, {.state = 70'000, .snapshot = 200'000});
+  used.available = 3 * mib;
   EXPECT_LT(budget_for(used).headroom, 0);
   EXPECT_FALSE(plan_for(used).takes_snapshot);
 }

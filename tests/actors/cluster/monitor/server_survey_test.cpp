@@ -121,6 +121,13 @@ TEST(server_survey, the_state_may_grow_as_far_as_a_quorum_has_room) {
   EXPECT_EQ(survey.successor_with_space(), "") << "it would gain too little";
   survey.others[0].status.set_state_limit_bytes(5000);
   EXPECT_EQ(survey.successor_with_space(), "b");
+
+  survey.own.status.set_state_bytes(800);
+  EXPECT_EQ(survey.successor_with_space(), "b") << "before it has to refuse a write";
+  EXPECT_FALSE(survey.conditions().at(0).is_critical);
+  survey.others[0].status.set_state_limit_bytes(1010);
+  EXPECT_EQ(survey.successor_with_space(), "");
+  EXPECT_TRUE(survey.conditions().empty());
 }
 
 }  // namespace
