@@ -1,6 +1,7 @@
 """One server on a small volume. test_space_guards_by_seed.py has clusters."""
 
 import concurrent.futures
+import contextlib
 import os
 
 import pytest
@@ -18,6 +19,14 @@ SECONDS = 60
 @pytest.fixture
 def server(agents, volumes):  # noqa: F811
     return agents(data_dir=volumes(64))
+
+
+def fill_with_another_file(server, left):
+    with (server.data_dir.parent / "other").open("ab", buffering=0) as file:
+        with contextlib.suppress(OSError):
+            while True:
+                file.write(bytes(MIB))
+        file.truncate(file.tell() - left)
 
 
 def test_overwrites_of_one_key_are_never_refused(server):
@@ -47,7 +56,8 @@ def test_a_full_state_takes_all_but_growth_and_shrinks_after_a_delete(server):
     assert server.put("/v1/catalog/register", check).status == 200
     count, refusal = fill(server, "junk/", 100_000)
     assert (refusal.status, reason(refusal)) == (500, "disk_full") and "delete data" in refusal.text
-    assert count * 100_000 > 15 * MIB
+    volume = os.statvfs(server.data_dir)
+    assert count * 100_000 > volume.f_blocks * volume.f_frsize * 15 / 64
     assert problem(server, "state_size")["Severity"] == "critical"
 
     session = server.put("/v1/session/create", {"TTL": "1h"}).json()["ID"]
@@ -76,8 +86,9 @@ def test_deletes_pass_when_others_fill_what_a_delete_has_freed(server):
         assert server.put(f"/v1/kv/junk/{n}", os.urandom(100_000)).text == "true"
     assert server.request("DELETE", "/v1/kv/junk/?recurse").text == "true"
     wait_for(lambda: disk_use(server.data_dir) < 5 * MIB, SECONDS)
-    volume = os.statvfs(server.data_dir)
-    (server.data_dir.parent / "other").write_bytes(bytes(volume.f_bavail * volume.f_frsize - 65536))
+    fill_with_another_file(server, left=0)
+    wait_for(lambda: disk_use(server.data_dir) < 2 * MIB, SECONDS, what="the release of the trailing log")
+    fill_with_another_file(server, left=MIB)
     problem(server, "disk_full")
     assert "disks are full" in server.put("/v1/kv/b", "1").text
     assert server.request("DELETE", "/v1/kv/a").text == "true"
@@ -86,8 +97,7 @@ def test_deletes_pass_when_others_fill_what_a_delete_has_freed(server):
 def test_health_from_outside_is_recorded_when_others_have_filled_the_volume(server):
     check = {"Node": "ext", "CheckID": "up", "Name": "up", "Status": "passing"}
     assert server.put("/v1/catalog/register", {"Node": "ext", "Address": "127.0.0.9", "Check": check}).status == 200
-    volume = os.statvfs(server.data_dir)
-    (server.data_dir.parent / "other").write_bytes(bytes(volume.f_bavail * volume.f_frsize - MIB))
+    fill_with_another_file(server, left=MIB)
     exactly(server, "disk_full")
     assert reason(server.put("/v1/kv/a", "1")) == "disk_full"
     assert server.put("/v1/catalog/register", {"Node": "ext", "Address": "127.0.0.9", "Check": check | {"Status": "warning"}}).status == 200
