@@ -29,7 +29,7 @@ void drop_from_ends(apply_context& batch, const KvEntry& row) {
     batch.txn().erase<kv_by_end_table>(kv_by_end_table::key(row.expires_at(), row.key()));
 }
 
-kv_usage usage_of(const KvEntry& row) {
+kv_usage row_usage(const KvEntry& row) {
   return {.bytes = std::ssize(row.key()) + std::ssize(row.value()), .keys = 1};
 }
 
@@ -48,7 +48,7 @@ void store_kv_row(apply_context& batch, const std::optional<KvEntry>& existing,
   note_kv_edit(batch, wanted.key(), &wanted);
   auto& txn = batch.txn();
   count_kv_usage(txn, wanted.key(),
-                 usage_of(wanted) - (existing ? usage_of(*existing) : kv_usage{}));
+                 row_usage(wanted) - (existing ? row_usage(*existing) : kv_usage{}));
   auto stored = wanted.SerializeAsString();
   txn.put_raw(kv_table::slot, kv_table::key(wanted.key()), stored);
   batch.tell_key(wanted.key(), std::move(stored));
@@ -97,7 +97,7 @@ void erase_kv(apply_context& batch, const KvEntry& existing) {
   batch.txn().erase<kv_table>(kv_table::key(existing.key()));
   drop_from_session(batch, existing);
   drop_from_ends(batch, existing);
-  count_kv_usage(batch.txn(), existing.key(), kv_usage{} - usage_of(existing));
+  count_kv_usage(batch.txn(), existing.key(), kv_usage{} - row_usage(existing));
   note_removed_key(batch.txn(), existing.key(), batch.log_index());
   leave_tombstone(batch, existing.key());
   batch.bump(index_names::kv);

@@ -37,7 +37,7 @@ int note_reader(const char* line, void* oldest) {
   return 0;
 }
 
-std::size_t number_at(const MDB_val& bytes, std::size_t place) {
+std::size_t word_at(const MDB_val& bytes, std::size_t place) {
   std::size_t number = 0;
   std::memcpy(&number, static_cast<const char*>(bytes.mv_data) + (place * sizeof number),
               sizeof number);
@@ -60,9 +60,9 @@ int mark_free_pages(MDB_env* env, std::vector<bool>& is_free) {
   MDB_val key{};
   MDB_val data{};
   int code = mdb_cursor_get(cursor, &key, &data, MDB_FIRST);
-  while (code == 0 && number_at(key, 0) <= oldest) {
-    for (std::size_t place = number_at(data, 0); place > 0; --place)
-      is_free.at(number_at(data, place)) = true;
+  while (code == 0 && word_at(key, 0) <= oldest) {
+    for (std::size_t place = word_at(data, 0); place > 0; --place)
+      is_free.at(word_at(data, place)) = true;
     code = mdb_cursor_get(cursor, &key, &data, MDB_NEXT);
   }
   mdb_cursor_close(cursor);

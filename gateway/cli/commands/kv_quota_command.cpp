@@ -30,7 +30,7 @@ int failed_quota_request(const command_context& ctx, std::string_view doing,
   return 1;
 }
 
-std::string name_of(const std::string& prefix) {
+std::string quota_name(const std::string& prefix) {
   return scope_text(folder_scope(prefix));
 }
 
@@ -38,7 +38,7 @@ std::vector<std::string> quota_row(const KvQuota& quota) {
   const auto percent = [](std::uint64_t used, std::uint64_t limit) {
     return limit == 0 ? 0 : 100 * used / limit;
   };
-  return {name_of(quota.prefix()),
+  return {quota_name(quota.prefix()),
           byte_size_text(quota.bytes()),
           quota.max_bytes() == 0 ? "-" : byte_size_text(quota.max_bytes()),
           std::to_string(quota.keys()),
@@ -66,7 +66,7 @@ int list_quotas(const command_context& ctx, const std::optional<std::string>& pr
   else if (!objects.empty())
     ctx.out(table(rows));
   else
-    ctx.out(prefix ? "No visible quota applies to " + name_of(*prefix) + "\n"
+    ctx.out(prefix ? "No visible quota applies to " + quota_name(*prefix) + "\n"
                    : "No visible quotas.\n");
   return 0;
 }
@@ -74,12 +74,12 @@ int list_quotas(const command_context& ctx, const std::optional<std::string>& pr
 int delete_quota(const command_context& ctx, const std::string& prefix) {
   const auto response = ctx.client.expect<bool>("DELETE", quota_path, {{"prefix", prefix}});
   if (!response)
-    return failed_quota_request(ctx, "Error deleting the quota of " + name_of(prefix),
+    return failed_quota_request(ctx, "Error deleting the quota of " + quota_name(prefix),
                                 response.error());
   if (!response->value)
     return ctx.fail(
-        fmt::format("{} has no quota. `{} kv quota` lists them.", name_of(prefix), ctx.program));
-  ctx.out(fmt::format("Success! Deleted the quota of {}\n", name_of(prefix)));
+        fmt::format("{} has no quota. `{} kv quota` lists them.", quota_name(prefix), ctx.program));
+  ctx.out(fmt::format("Success! Deleted the quota of {}\n", quota_name(prefix)));
   return 0;
 }
 
@@ -87,10 +87,10 @@ int set_quota(const command_context& ctx, const std::string& prefix,
               api_client::parameters limits) {
   limits.emplace_back("prefix", prefix);
   if (const auto response = ctx.client.expect("PUT", quota_path, std::move(limits)); !response)
-    return failed_quota_request(ctx, "Error setting the quota of " + name_of(prefix),
+    return failed_quota_request(ctx, "Error setting the quota of " + quota_name(prefix),
                                 response.error());
   if (!ctx.is_json())
-    ctx.out(fmt::format("Success! Set the quota of {}\n", name_of(prefix)));
+    ctx.out(fmt::format("Success! Set the quota of {}\n", quota_name(prefix)));
   // The usage shows a misspelled prefix, or one that is over its quota already.
   return list_quotas(ctx, prefix);
 }

@@ -88,7 +88,7 @@ PARAMETERS = {
     "source": lambda f: f.text(), "destination": lambda f: f.text(), "by": lambda f: f.text(b"source", b"destination"), "explain": lambda f: f.text(b""),
     "compile-dc": lambda f: f.text(b"dc2"), "check": lambda f: f.text(), "new": lambda f: f.text(b""),
     "dry-run": lambda f: f.text(b"", b"false"), "to": past_index, "before": past_index,
-    "max-age": lambda f: f.duration(), "max-bytes": lambda f: f.number(1024, 1 << 20),
+    "max-age": lambda f: f.duration(), "max-bytes": lambda f: f.number(1024, 1 << 20), "max-keys": lambda f: f.number(1000, 1 << 20),
     "merge-central-config": lambda f: f.text(b""), "peer": lambda f: f.text(b""), "ns": lambda f: f.text(), "partition": lambda f: f.text(),
 }
 READ = "dc stale consistent max_stale index wait cached pretty near node-meta filter"
