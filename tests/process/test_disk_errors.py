@@ -5,8 +5,9 @@ import http.client
 
 import pytest
 
-from support.access import DENY, ROOT, ask, made, token_for
+from support.access import DENY, ROOT, ask, made, run, token_for
 from support.agent import wait_for
+from support.datacenter import datacenter, peers
 from support.faulty_calls import FaultyCalls
 from support.sealed import logs, sealed_datacenter
 from support.sites import site, wan_address
@@ -188,3 +189,18 @@ def test_a_key_expires_although_a_scan_failed(server, faults):
         assert node.put("/v1/kv/a?ttl=1s", "v").status == 200
         logs(node, "failed to read expired keys")
     wait_for(lambda: node.get("/v1/kv/a").status == 404, 60, what="the expiry")
+
+
+def test_a_leave_that_is_not_committed_fails_and_the_server_keeps_voting(agents, faults):
+    """A server with a hung disk responds, so the leave begins. But the others would have no quorum that can write."""
+    dc = datacenter(lambda *flags, **more: agents(*flags, **more, environment=faults.environment), {"cleanup_dead_servers": False})
+    leader = dc.servers.pop(dc.leader())
+    (name, leaving), (_, stalled) = dc.servers.items()
+    with faults(f"hang call=sync {stalled.data_dir}/log/"):
+        assert leader.put("/v1/kv/before").text == "true"
+        wait_for(faults.has_hung, what="the hung disk")
+        done = run(leaving, "leave")
+        assert done.returncode == 1 and "is not committed" in done.stderr, done.stderr
+        assert leader.put("/v1/kv/k").text == "true"
+    assert leaving.process.wait(30) == 0
+    assert name not in peers(leader)

@@ -77,25 +77,6 @@ def test_concurrent_leaves_keep_the_quorum(agents):
     assert dc.client.put("/v1/kv/k").text == "true"
 
 
-def test_a_leave_that_is_not_committed_fails_and_the_server_keeps_voting(agents):
-    dc = datacenter(agents, KEEP_DEAD)
-    leader = dc.servers.pop(dc.leader())
-    (name, leaving), (_, dead) = dc.servers.items()
-    # Leaving a WAN pool with other members takes 3 s, so the kill precedes the removal.
-    for n in (1, 2, 3):
-        assert leaving.put(f"/v1/agent/join/127.0.0.{n}:{dc.ports['serf_wan']}?wan=1").status == 200
-    with concurrent.futures.ThreadPoolExecutor() as pool:
-        outcome = pool.submit(run, leaving, "leave")
-        wait_for(lambda: "graceful leave requested" in leaving.log_text(), what="the leave")
-        dead.kill()
-        code, text = outcome.result()
-    assert code == 1 and "is not committed" in text
-    assert leader.put("/v1/kv/k").text == "true"
-    dead.start()
-    assert leaving.process.wait(30) == 0
-    assert name not in peers(leader)
-
-
 def test_a_removal_that_loses_the_quorum_must_be_forced(agents):
     dc = datacenter(agents, KEEP_DEAD)
     leader = dc.servers.pop(dc.leader())
