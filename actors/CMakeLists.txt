@@ -5,7 +5,7 @@ set(raft_core
 set(gossip_core "/gossip_member/(serf/[a-z_]+|gossip_pool[a-z_]*|pool_directory)\\.cpp$")
 set(dns_io "/(dns_actor[a-z_]*|dns_server|list_findings|recursion|stale_fallback|tcp_connection|tcp_door|udp_door)\\.cpp$")
 file(GLOB_RECURSE protocols CONFIGURE_DEPENDS *.cpp ${CMAKE_SOURCE_DIR}/gateway/dns/*.cpp)
-list(FILTER protocols INCLUDE REGEX "${raft_core}|${gossip_core}|/rpc/consul/wire/|/runtime/(history/|cache_budget)|/gateway/dns/")
+list(FILTER protocols INCLUDE REGEX "${raft_core}|${gossip_core}|/rpc/consul/wire/|/cluster_view/history/|/rpc/results/cache_budget|/gateway/dns/")
 list(FILTER protocols EXCLUDE REGEX "${dns_io}")
 
 # The failure detector and its wire format: all that the gossip simulator needs of this folder.
@@ -31,11 +31,11 @@ target_compile_options(troupe_actors PRIVATE $<$<CXX_COMPILER_ID:GNU>:-Wno-misma
 add_library(troupe_allocator INTERFACE)
 if(NOT SANITIZE)
   find_package(mimalloc REQUIRED)
-  target_sources(troupe_allocator INTERFACE ${CMAKE_CURRENT_SOURCE_DIR}/runtime/allocator.cpp)
+  target_sources(troupe_allocator INTERFACE ${CMAKE_CURRENT_SOURCE_DIR}/system/allocator.cpp)
   target_link_libraries(troupe_allocator INTERFACE mimalloc)
 endif()
 
 # Without LTO, which has its own declaration of __cxa_throw.
-add_library(troupe_interposers OBJECT runtime/crash/interposers.cpp)
+add_library(troupe_interposers OBJECT system/crash/interposers.cpp)
 target_link_libraries(troupe_interposers PRIVATE troupe_warnings troupe_proto_headers)
 target_compile_options(troupe_interposers PRIVATE -fno-lto)

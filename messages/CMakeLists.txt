@@ -38,7 +38,7 @@ set(config_protos agent/agent agent/config agent/setting catalog/catalog catalog
 list(TRANSFORM config_protos REPLACE ".+" "${CMAKE_CURRENT_SOURCE_DIR}/\\0.proto")
 troupe_proto_library(troupe_config_proto ${config_protos})
 file(GLOB config_sources CONFIGURE_DEPENDS filter/go_text.cpp go_compat/*.cpp hcl/*.cpp text/*.cpp)
-troupe_library(troupe_config_text SOURCES ${config_sources} ${CMAKE_SOURCE_DIR}/actors/runtime/text_file.cpp)
+troupe_library(troupe_config_text SOURCES ${config_sources} ${CMAKE_SOURCE_DIR}/actors/system/text_file.cpp)
 target_link_libraries(troupe_config_text PUBLIC troupe_config_proto fmt::fmt re2::re2)
 troupe_sanitized(troupe_config_text)
 

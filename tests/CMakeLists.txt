@@ -33,7 +33,7 @@ foreach(name link_node odd_peer)
   troupe_program(${name} actors/rpc/transport/${name}.cpp LINK troupe_test_helpers troupe_link_world)
 endforeach()
 
-troupe_program(crashing_program actors/runtime/crashing_program.cpp LINK troupe_interposers troupe_actors)
+troupe_program(crashing_program actors/system/crashing_program.cpp LINK troupe_interposers troupe_actors)
 add_dependencies(test_programs crashing_program)
 
 troupe_test(actors FOLDERS actors LINK troupe_test_helpers troupe_link_world)

@@ -1,8 +1,8 @@
 // The queries of access control.
 #pragma once
 
+#include "actors/authorization/authorize.hpp"
 #include "actors/blocking_query/query.hpp"
-#include "actors/runtime/authorize.hpp"
 #include "messages/acl/acl.pb.h"
 
 namespace troupe::actors::reads {

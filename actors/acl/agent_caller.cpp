@@ -3,7 +3,7 @@
 #include <memory>
 #include <utility>
 
-#include "actors/runtime/digest.hpp"
+#include "actors/rpc/results/digest.hpp"
 #include "actors/telemetry/metrics.hpp"
 #include "messages/text/ascii.hpp"
 

@@ -7,8 +7,8 @@
 #include <memory>
 #include <string>
 
-#include "actors/runtime/authorize.hpp"
-#include "actors/runtime/noted_refusals.hpp"
+#include "actors/authorization/authorize.hpp"
+#include "actors/authorization/noted_refusals.hpp"
 
 namespace troupe::actors::tokens {
 

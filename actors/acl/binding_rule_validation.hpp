@@ -1,7 +1,7 @@
 // Validates a binding rule against its stored auth method before the write enters the Raft log.
 #pragma once
 
-#include "actors/runtime/authorize.hpp"
+#include "actors/authorization/authorize.hpp"
 
 namespace troupe::actors::router {
 

@@ -3,8 +3,8 @@
 #include <string>
 #include <system_error>
 
-#include "actors/runtime/failed_sync.hpp"
-#include "actors/runtime/text_file.hpp"
+#include "actors/system/failed_sync.hpp"
+#include "actors/system/text_file.hpp"
 #include "messages/hcl/hcl.hpp"
 #include "messages/json/json_writer.hpp"
 

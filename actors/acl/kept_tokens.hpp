@@ -4,7 +4,7 @@
 
 #include <filesystem>
 
-#include "actors/runtime/agent_tokens.hpp"
+#include "actors/authorization/agent_tokens.hpp"
 
 namespace troupe::actors::tokens {
 

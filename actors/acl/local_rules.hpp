@@ -6,9 +6,9 @@
 #include <memory>
 #include <string>
 
-#include "actors/runtime/agent_tokens.hpp"
-#include "actors/runtime/authorize.hpp"
-#include "actors/runtime/noted_refusals.hpp"
+#include "actors/authorization/agent_tokens.hpp"
+#include "actors/authorization/authorize.hpp"
+#include "actors/authorization/noted_refusals.hpp"
 
 namespace troupe::actors::tokens {
 

@@ -2,10 +2,10 @@
 
 #include <utility>
 
+#include "actors/authorization/own_request.hpp"
 #include "actors/rpc/router/router_actor.hpp"
 #include "actors/rpc/writes.hpp"
 #include "actors/runtime/errors.hpp"
-#include "actors/runtime/own_request.hpp"
 #include "messages/command.pb.h"
 #include "messages/legacy_errors.hpp"
 

@@ -3,9 +3,9 @@
 #include <utility>
 
 #include "actors/acl/agent_caller.hpp"
-#include "actors/runtime/digest.hpp"
+#include "actors/cluster_view/seen_state.hpp"
+#include "actors/rpc/results/digest.hpp"
 #include "actors/runtime/elapsed_clock.hpp"
-#include "actors/runtime/seen_state.hpp"
 #include "messages/acl/built_in.hpp"
 #include "messages/error_reason.hpp"
 #include "storage/acl/node_trust.hpp"

@@ -10,10 +10,10 @@
 #include "actors/acl/access_metrics.hpp"
 #include "actors/acl/agent_caller.hpp"
 #include "actors/acl/local_rules.hpp"
-#include "actors/runtime/caller_cache.hpp"
-#include "actors/runtime/leadership.hpp"
-#include "actors/runtime/primary_tokens.hpp"
-#include "actors/runtime/token_relay.hpp"
+#include "actors/authorization/caller_cache.hpp"
+#include "actors/authorization/primary_tokens.hpp"
+#include "actors/authorization/token_relay.hpp"
+#include "actors/cluster_view/leadership.hpp"
 #include "storage/lmdb/environment.hpp"
 
 namespace troupe::actors::tokens {

@@ -2,10 +2,10 @@
 
 #include <algorithm>
 
-#include "actors/runtime/freshness.hpp"
-#include "actors/runtime/hold_timeout.hpp"
-#include "actors/runtime/query_ticket.hpp"
-#include "actors/runtime/query_time.hpp"
+#include "actors/rpc/freshness.hpp"
+#include "actors/rpc/hold_timeout.hpp"
+#include "actors/rpc/query_ticket.hpp"
+#include "actors/rpc/query_time.hpp"
 #include "messages/limit_reached.hpp"
 #include "messages/limits.hpp"
 #include "messages/limits/cache.hpp"

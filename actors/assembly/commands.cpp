@@ -3,12 +3,12 @@
 
 #include <variant>
 
-#include "actors/ca/commands.hpp"
 #include "actors/catalog/commands.hpp"
 #include "actors/cluster/commands.hpp"
 #include "actors/config_entry/commands.hpp"
-#include "actors/intention/commands.hpp"
 #include "actors/kv_shard/commands.hpp"
+#include "actors/mesh/ca/commands.hpp"
+#include "actors/mesh/intention/commands.hpp"
 #include "actors/peering/commands.hpp"
 #include "actors/prepared_query/commands.hpp"
 #include "actors/replication/commands.hpp"

@@ -4,10 +4,10 @@
 
 #include <caf/response_promise.hpp>
 
+#include "actors/rpc/results/received_list.hpp"
 #include "actors/runtime/errors.hpp"
 #include "actors/runtime/isolation.hpp"
 #include "actors/runtime/protobuf_messages.hpp"
-#include "actors/runtime/received_list.hpp"
 
 namespace troupe::actors::reads {
 

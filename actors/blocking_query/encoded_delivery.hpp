@@ -3,7 +3,7 @@
 
 #include <caf/fwd.hpp>
 
-#include "actors/runtime/encoded_answer.hpp"
+#include "actors/rpc/results/encoded_answer.hpp"
 
 namespace troupe::actors::reads {
 

@@ -6,7 +6,7 @@
 #include <cstdint>
 #include <string_view>
 
-#include "actors/runtime/authorize.hpp"
+#include "actors/authorization/authorize.hpp"
 #include "storage/lmdb/transaction.hpp"
 
 namespace troupe::actors::reads {

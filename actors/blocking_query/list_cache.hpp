@@ -15,8 +15,8 @@
 #include <utility>
 #include <vector>
 
-#include "actors/runtime/cache_budget.hpp"
-#include "actors/runtime/shared_row.hpp"
+#include "actors/rpc/results/cache_budget.hpp"
+#include "actors/rpc/results/shared_row.hpp"
 #include "messages/limits/list_cache.hpp"
 #include "storage/list_source.hpp"
 

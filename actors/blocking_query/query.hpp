@@ -35,7 +35,7 @@
 #include <google/protobuf/descriptor.h>
 
 #include "actors/blocking_query/watch_registry.hpp"
-#include "actors/runtime/shared_row.hpp"
+#include "actors/rpc/results/shared_row.hpp"
 #include "messages/filter/expression.hpp"
 #include "storage/lmdb/transaction.hpp"
 

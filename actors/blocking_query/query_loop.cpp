@@ -3,12 +3,12 @@
 #include <algorithm>
 #include <utility>
 
-#include "actors/runtime/admission/admission_queue.hpp"
+#include "actors/cluster_view/seen_state.hpp"
+#include "actors/rpc/admission/admission_queue.hpp"
+#include "actors/rpc/query_time.hpp"
 #include "actors/runtime/cancelled.hpp"
 #include "actors/runtime/isolation.hpp"
 #include "actors/runtime/outside.hpp"
-#include "actors/runtime/query_time.hpp"
-#include "actors/runtime/seen_state.hpp"
 #include "messages/ensure.hpp"
 #include "messages/failure_text.hpp"
 #include "messages/limits/freshness.hpp"

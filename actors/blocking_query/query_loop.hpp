@@ -25,8 +25,8 @@
 #include "actors/blocking_query/read_gate.hpp"
 #include "actors/blocking_query/waiting_callers.hpp"
 #include "actors/blocking_query/watch_registry.hpp"
-#include "actors/runtime/key_watchers.hpp"
-#include "actors/runtime/leadership.hpp"
+#include "actors/cluster_view/key_watchers.hpp"
+#include "actors/cluster_view/leadership.hpp"
 #include "storage/lmdb/transaction.hpp"
 
 namespace troupe::actors::reads {

@@ -4,8 +4,8 @@
 #include <utility>
 
 #include "actors/blocking_query/query_loop.hpp"
-#include "actors/runtime/admission/admission_queue.hpp"
-#include "actors/runtime/filter_deadline.hpp"
+#include "actors/rpc/admission/admission_queue.hpp"
+#include "actors/rpc/filter_deadline.hpp"
 #include "actors/runtime/isolation.hpp"
 #include "messages/limit_reached.hpp"
 #include "messages/limits.hpp"

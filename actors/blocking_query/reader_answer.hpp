@@ -7,7 +7,7 @@
 
 #include "actors/blocking_query/reader_actor.hpp"
 #include "actors/blocking_query/typed_pending_query.hpp"
-#include "actors/runtime/patience.hpp"
+#include "actors/rpc/patience.hpp"
 
 namespace troupe::actors::reads {
 

@@ -4,12 +4,12 @@
 #include <cstdint>
 #include <memory>
 
+#include "actors/authorization/authorize.hpp"
 #include "actors/blocking_query/recent_changes.hpp"
+#include "actors/cluster_view/key_watchers.hpp"
+#include "actors/cluster_view/leadership.hpp"
 #include "actors/raft_peer/interface.hpp"
-#include "actors/runtime/authorize.hpp"
-#include "actors/runtime/key_watchers.hpp"
-#include "actors/runtime/leadership.hpp"
-#include "actors/runtime/shared_answers.hpp"
+#include "actors/rpc/results/shared_answers.hpp"
 #include "actors/telemetry/metrics.hpp"
 #include "storage/lmdb/environment.hpp"
 

@@ -13,7 +13,7 @@
 #include <string_view>
 #include <vector>
 
-#include "actors/runtime/key_watchers.hpp"
+#include "actors/cluster_view/key_watchers.hpp"
 #include "messages/limits/streams.hpp"
 #include "storage/change_set.hpp"
 

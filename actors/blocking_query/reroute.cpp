@@ -2,7 +2,7 @@
 
 #include <algorithm>
 
-#include "actors/runtime/query_time.hpp"
+#include "actors/rpc/query_time.hpp"
 
 namespace troupe::actors::reads {
 

@@ -5,7 +5,7 @@
 #include <type_traits>
 
 #include "actors/blocking_query/followed_changes.hpp"
-#include "actors/runtime/checks_digest.hpp"
+#include "actors/rpc/results/checks_digest.hpp"
 #include "messages/peering/peer_of.hpp"
 #include "storage/acl/read_acl.hpp"
 #include "storage/acl/read_permissions_index.hpp"

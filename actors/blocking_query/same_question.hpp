@@ -8,7 +8,7 @@
 #include "actors/blocking_query/query.hpp"
 #include "actors/blocking_query/read_caller.hpp"
 #include "actors/blocking_query/reader_needs.hpp"
-#include "actors/runtime/encoded_answer.hpp"
+#include "actors/rpc/results/encoded_answer.hpp"
 #include "storage/catalog/tables.hpp"
 #include "storage/read_indexes.hpp"
 

@@ -13,7 +13,7 @@
 #include "actors/blocking_query/run_query.hpp"
 #include "actors/runtime/errors.hpp"
 #include "actors/runtime/isolation.hpp"
-#include "actors/runtime/prefetch.hpp"
+#include "actors/system/prefetch.hpp"
 
 namespace troupe::actors::reads {
 

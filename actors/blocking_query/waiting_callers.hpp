@@ -12,7 +12,7 @@
 #include <string>
 #include <vector>
 
-#include "actors/runtime/authorize.hpp"
+#include "actors/authorization/authorize.hpp"
 
 namespace troupe::actors::reads {
 

@@ -2,7 +2,7 @@
 
 #include <algorithm>
 
-#include "actors/runtime/authorize_writes.hpp"
+#include "actors/authorization/authorize_writes.hpp"
 #include "messages/go_compat/go_quote.hpp"
 #include "storage/catalog/tables.hpp"
 

@@ -6,7 +6,7 @@
 #include <set>
 #include <string>
 
-#include "actors/runtime/authorize.hpp"
+#include "actors/authorization/authorize.hpp"
 #include "messages/catalog/catalog.pb.h"
 #include "messages/txn/txn.pb.h"
 #include "storage/lmdb/transaction.hpp"

@@ -5,14 +5,14 @@
 #include <string>
 #include <utility>
 
+#include "actors/authorization/authorize_writes.hpp"
+#include "actors/authorization/own_request.hpp"
 #include "actors/config_entry/entry_review.hpp"
 #include "actors/config_entry/requests.hpp"
-#include "actors/intention/requests.hpp"
+#include "actors/mesh/intention/requests.hpp"
 #include "actors/rpc/router/router_actor.hpp"
 #include "actors/rpc/router/settling.hpp"
-#include "actors/runtime/authorize_writes.hpp"
 #include "actors/runtime/errors.hpp"
-#include "actors/runtime/own_request.hpp"
 #include "messages/command.pb.h"
 #include "messages/config_entry/definition.hpp"
 #include "messages/config_entry/entry_rules.hpp"

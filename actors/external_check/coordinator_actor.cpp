@@ -7,15 +7,15 @@
 #include <caf/stateful_actor.hpp>
 #include <caf/typed_event_based_actor.hpp>
 
+#include "actors/authorization/own_request.hpp"
+#include "actors/cluster_view/reaped_instance.hpp"
+#include "actors/cluster_view/state_changes.hpp"
 #include "actors/external_check/coordinator_core.hpp"
 #include "actors/external_check/requests.hpp"
 #include "actors/rpc/writes.hpp"
 #include "actors/runtime/errors.hpp"
 #include "actors/runtime/next_tick.hpp"
-#include "actors/runtime/own_request.hpp"
-#include "actors/runtime/reaped_instance.hpp"
 #include "actors/runtime/spawn_metered.hpp"
-#include "actors/runtime/state_changes.hpp"
 #include "actors/telemetry/log.hpp"
 #include "actors/telemetry/metrics.hpp"
 #include "messages/catalog/check_ids.hpp"

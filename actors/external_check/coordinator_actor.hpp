@@ -3,9 +3,9 @@
 
 #include <caf/fwd.hpp>
 
+#include "actors/authorization/authorize.hpp"
 #include "actors/external_check/interface.hpp"
 #include "actors/raft_peer/interface.hpp"
-#include "actors/runtime/authorize.hpp"
 #include "storage/lmdb/environment.hpp"
 
 namespace troupe::actors::external {

@@ -6,8 +6,8 @@
 #include <unordered_set>
 #include <utility>
 
-#include "actors/runtime/canonical_bytes.hpp"
-#include "actors/runtime/digest.hpp"
+#include "actors/rpc/results/canonical_bytes.hpp"
+#include "actors/rpc/results/digest.hpp"
 #include "messages/limit_reached.hpp"
 #include "messages/limits/checks.hpp"
 #include "messages/limits/external_checks.hpp"

@@ -5,7 +5,7 @@
 #include <chrono>
 #include <utility>
 
-#include "actors/runtime/target_url.hpp"
+#include "actors/system/target_url.hpp"
 #include "messages/catalog/session_checks.hpp"
 #include "messages/go_compat/go_duration.hpp"
 #include "messages/go_compat/go_flags.hpp"

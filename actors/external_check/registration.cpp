@@ -1,7 +1,7 @@
 #include "actors/external_check/registration.hpp"
 
 #include "actors/external_check/external_definition.hpp"
-#include "actors/runtime/canonical_bytes.hpp"
+#include "actors/rpc/results/canonical_bytes.hpp"
 #include "messages/catalog/check_ids.hpp"
 #include "messages/go_compat/go_flags.hpp"
 #include "messages/go_compat/go_quote.hpp"

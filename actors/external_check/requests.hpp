@@ -1,8 +1,8 @@
 // The requests of external checks, and the permissions that they need.
 #pragma once
 
+#include "actors/authorization/authorize_writes.hpp"
 #include "actors/rpc/request_rule.hpp"
-#include "actors/runtime/authorize_writes.hpp"
 #include "messages/external_check/external_check.pb.h"
 
 namespace troupe::actors {

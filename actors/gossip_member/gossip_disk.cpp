@@ -9,7 +9,7 @@
 #include <boost/asio/thread_pool.hpp>
 
 #include "actors/gossip_member/serf/snapshot_file.hpp"
-#include "actors/runtime/failed_sync.hpp"
+#include "actors/system/failed_sync.hpp"
 #include "actors/telemetry/timing.hpp"
 #include "messages/limit_reached.hpp"
 #include "messages/limits/gossip.hpp"

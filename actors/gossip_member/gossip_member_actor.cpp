@@ -8,9 +8,9 @@
 
 #include "actors/gossip_member/gossip_member_messages.hpp"
 #include "actors/gossip_member/serf/snapshot_file.hpp"
-#include "actors/runtime/conditions.hpp"
 #include "actors/runtime/errors.hpp"
 #include "actors/runtime/exceptions.hpp"
+#include "actors/telemetry/conditions.hpp"
 #include "actors/telemetry/log.hpp"
 #include "messages/gossip/exclusion_settings.hpp"
 #include "messages/limits/gossip.hpp"

@@ -1,7 +1,7 @@
 // Sends this observer's reports to the leader.
+#include "actors/authorization/own_request.hpp"
 #include "actors/gossip_member/gossip_member_actor.hpp"
 #include "actors/runtime/errors.hpp"
-#include "actors/runtime/own_request.hpp"
 
 namespace troupe::actors {
 

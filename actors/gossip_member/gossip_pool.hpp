@@ -20,6 +20,7 @@
 #include <variant>
 #include <vector>
 
+#include "actors/cluster_view/pool_identity.hpp"
 #include "actors/gossip_member/endpoint.hpp"
 #include "actors/gossip_member/exclusion/observer_core.hpp"
 #include "actors/gossip_member/packet_fill.hpp"
@@ -31,7 +32,6 @@
 #include "actors/gossip_member/wire/packet_writer.hpp"
 #include "actors/gossip_member/wire/push_pull.hpp"
 #include "actors/gossip_member/wire/stream_frame.hpp"
-#include "actors/runtime/pool_identity.hpp"
 #include "messages/network/allowed_networks.hpp"
 #include "messages/result.hpp"
 

@@ -17,7 +17,7 @@
 
 #include "actors/net/async_stream.hpp"
 #include "actors/net/listener.hpp"
-#include "actors/runtime/go_words.hpp"
+#include "actors/system/go_words.hpp"
 #include "messages/limit_reached.hpp"
 #include "messages/limits/gossip.hpp"
 

@@ -1,8 +1,8 @@
 // The requests of the gossip pools, and the permissions that they need.
 #pragma once
 
+#include "actors/authorization/authorize_writes.hpp"
 #include "actors/rpc/request_rule.hpp"
-#include "actors/runtime/authorize_writes.hpp"
 #include "messages/agent/agent.pb.h"
 #include "messages/gossip/exclusion.pb.h"
 #include "messages/gossip/gossip.pb.h"

@@ -7,8 +7,8 @@
 #include <caf/actor_system.hpp>
 #include <caf/send.hpp>
 
+#include "actors/authorization/authorize.hpp"
 #include "actors/health_prober/probes/exposed_probe.hpp"
-#include "actors/runtime/authorize.hpp"
 #include "actors/runtime/next_tick.hpp"
 
 namespace troupe::actors {

@@ -22,7 +22,7 @@
 #include "actors/health_prober/check_validation.hpp"
 #include "actors/health_prober/interface.hpp"
 #include "actors/health_prober/probes/probe.hpp"
-#include "actors/runtime/followed_answer.hpp"
+#include "actors/rpc/followed_answer.hpp"
 #include "actors/runtime/io_actor.hpp"
 
 namespace troupe::actors {

@@ -8,7 +8,7 @@
 #include <fmt/core.h>
 #include <re2/re2.h>
 
-#include "actors/runtime/http_text.hpp"
+#include "actors/system/http_text.hpp"
 #include "messages/go_compat/go_quote.hpp"
 
 namespace troupe::actors {

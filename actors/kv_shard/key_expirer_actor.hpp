@@ -8,10 +8,10 @@
 
 #include <caf/actor_system.hpp>
 
+#include "actors/cluster_view/state_space.hpp"
 #include "actors/kv_shard/interface.hpp"
 #include "actors/raft_peer/interface.hpp"
-#include "actors/runtime/hold_timeout.hpp"
-#include "actors/runtime/state_space.hpp"
+#include "actors/rpc/hold_timeout.hpp"
 #include "messages/limits.hpp"
 #include "storage/lmdb/environment.hpp"
 

@@ -4,8 +4,8 @@
 #include <numeric>
 #include <utility>
 
-#include "actors/runtime/canonical_bytes.hpp"
-#include "actors/runtime/freshness.hpp"
+#include "actors/rpc/freshness.hpp"
+#include "actors/rpc/results/canonical_bytes.hpp"
 #include "messages/error_reason.hpp"
 #include "messages/text/ascii.hpp"
 

@@ -13,7 +13,7 @@
 #include <openssl/err.h>
 #include <openssl/x509v3.h>
 
-#include "actors/runtime/text_file.hpp"
+#include "actors/system/text_file.hpp"
 #include "messages/text/ascii.hpp"
 #include "messages/text/base64.hpp"
 

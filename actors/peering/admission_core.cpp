@@ -6,7 +6,7 @@
 #include <openssl/crypto.h>
 
 #include "actors/peering/link_limits.hpp"
-#include "actors/runtime/digest.hpp"
+#include "actors/rpc/results/digest.hpp"
 #include "messages/peering/names.hpp"
 
 namespace troupe::actors::peering {

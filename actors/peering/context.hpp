@@ -9,7 +9,7 @@
 
 #include "actors/peering/identity.hpp"
 #include "actors/peering/sync_session.hpp"
-#include "actors/runtime/name_lookup.hpp"
+#include "actors/system/name_lookup.hpp"
 #include "messages/peering/peering_api.pb.h"
 #include "storage/lmdb/checked_read.hpp"
 #include "storage/lmdb/transaction.hpp"

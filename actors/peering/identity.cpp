@@ -6,8 +6,8 @@
 #include <fmt/format.h>
 
 #include "actors/peering/link_limits.hpp"
-#include "actors/runtime/digest.hpp"
-#include "actors/runtime/target_url.hpp"
+#include "actors/rpc/results/digest.hpp"
+#include "actors/system/target_url.hpp"
 #include "messages/ca/parts.hpp"
 #include "messages/go_compat/go_quote.hpp"
 #include "messages/json/json_codec.hpp"

@@ -4,7 +4,7 @@
 #include <string>
 #include <string_view>
 
-#include "actors/runtime/history/peer_history.hpp"
+#include "actors/cluster_view/history/peer_history.hpp"
 #include "messages/peering/peer_link.pb.h"
 #include "messages/result.hpp"
 

@@ -10,7 +10,7 @@
 
 #include "actors/net/async_stream.hpp"
 #include "actors/peering/link_limits.hpp"
-#include "actors/runtime/target_url.hpp"
+#include "actors/system/target_url.hpp"
 #include "actors/telemetry/log.hpp"
 #include "actors/telemetry/log_limit.hpp"
 #include "messages/limit_reached.hpp"

@@ -5,7 +5,7 @@
 #include "actors/net/tls_memory.hpp"
 #include "actors/peering/admission_core.hpp"
 #include "actors/peering/link_limits.hpp"
-#include "actors/runtime/digest.hpp"
+#include "actors/rpc/results/digest.hpp"
 #include "actors/runtime/outside.hpp"
 #include "actors/telemetry/log.hpp"
 #include "actors/telemetry/log_limit.hpp"

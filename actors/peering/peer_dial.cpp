@@ -8,7 +8,7 @@
 #include "actors/net/tls_stream.hpp"
 #include "actors/peering/link_limits.hpp"
 #include "actors/runtime/outside.hpp"
-#include "actors/runtime/target_url.hpp"
+#include "actors/system/target_url.hpp"
 #include "messages/go_compat/go_duration.hpp"
 
 namespace troupe::actors::peering {

@@ -7,15 +7,15 @@
 #include <caf/actor_registry.hpp>
 #include <sys/socket.h>
 
+#include "actors/authorization/own_request.hpp"
+#include "actors/cluster_view/state_changes.hpp"
 #include "actors/peering/peering_metrics.hpp"
 #include "actors/peering/peering_service.hpp"
 #include "actors/peering/requests.hpp"
+#include "actors/rpc/patience.hpp"
 #include "actors/runtime/errors.hpp"
 #include "actors/runtime/io_actor.hpp"
 #include "actors/runtime/outside.hpp"
-#include "actors/runtime/own_request.hpp"
-#include "actors/runtime/patience.hpp"
-#include "actors/runtime/state_changes.hpp"
 #include "messages/command.pb.h"
 #include "storage/ca/tables.hpp"
 #include "storage/catalog/tables.hpp"

@@ -5,12 +5,12 @@
 #include <memory>
 #include <string>
 
+#include "actors/cluster_view/leadership.hpp"
 #include "actors/net/client_hello.hpp"
 #include "actors/peering/context.hpp"
 #include "actors/peering/interface.hpp"
 #include "actors/raft_peer/interface.hpp"
 #include "actors/runtime/io_thread.hpp"
-#include "actors/runtime/leadership.hpp"
 
 namespace troupe::actors::peering {
 

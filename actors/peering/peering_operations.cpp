@@ -9,7 +9,7 @@
 
 #include "actors/peering/link_limits.hpp"
 #include "actors/peering/peer_dial.hpp"
-#include "actors/runtime/digest.hpp"
+#include "actors/rpc/results/digest.hpp"
 #include "actors/runtime/outside.hpp"
 #include "actors/telemetry/log.hpp"
 #include "messages/failure_text.hpp"

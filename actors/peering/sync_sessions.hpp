@@ -5,10 +5,10 @@
 
 #include <caf/fwd.hpp>
 
+#include "actors/cluster_view/key_watchers.hpp"
 #include "actors/peering/sync_session.hpp"
 #include "actors/raft_peer/interface.hpp"
 #include "actors/runtime/io_thread.hpp"
-#include "actors/runtime/key_watchers.hpp"
 #include "storage/lmdb/environment.hpp"
 
 namespace troupe::actors::peering {

@@ -2,10 +2,10 @@
 
 #include <string>
 
+#include "actors/authorization/authorize_writes.hpp"
 #include "actors/prepared_query/query_validation.hpp"
 #include "actors/rpc/router/settling.hpp"
 #include "actors/rpc/stored_rows.hpp"
-#include "actors/runtime/authorize_writes.hpp"
 #include "storage/prepared_query/read_query.hpp"
 
 namespace troupe::actors {

@@ -9,7 +9,7 @@
 #include <string_view>
 #include <vector>
 
-#include "actors/runtime/conditions.hpp"
+#include "actors/telemetry/conditions.hpp"
 #include "messages/acl/permissions.hpp"
 #include "messages/problems/problems.pb.h"
 

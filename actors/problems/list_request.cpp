@@ -7,7 +7,7 @@
 
 #include "actors/problems/list_actor.hpp"
 #include "actors/problems/problem_list.hpp"
-#include "actors/runtime/knowledge.hpp"
+#include "actors/rpc/knowledge.hpp"
 #include "actors/runtime/outside.hpp"
 #include "messages/cluster/raft.pb.h"
 #include "messages/failure_text.hpp"

@@ -11,6 +11,7 @@
 #include <caf/typed_event_based_actor.hpp>
 #include <fmt/format.h>
 
+#include "actors/authorization/own_request.hpp"
 #include "actors/gossip_member/interface.hpp"
 #include "actors/problems/agent_reports.hpp"
 #include "actors/problems/announcer.hpp"
@@ -20,9 +21,8 @@
 #include "actors/problems/problem_list.hpp"
 #include "actors/problems/replacement_reader.hpp"
 #include "actors/problems/restore_reader.hpp"
-#include "actors/runtime/knowledge.hpp"
+#include "actors/rpc/knowledge.hpp"
 #include "actors/runtime/outside.hpp"
-#include "actors/runtime/own_request.hpp"
 #include "actors/runtime/spawn_metered.hpp"
 #include "messages/failure_text.hpp"
 

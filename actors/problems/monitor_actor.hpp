@@ -9,12 +9,12 @@
 
 #include <caf/actor.hpp>
 
+#include "actors/authorization/authorize.hpp"
+#include "actors/cluster_view/bootstrap_wait.hpp"
+#include "actors/cluster_view/leadership.hpp"
 #include "actors/problems/agent_rules.hpp"
 #include "actors/problems/interface.hpp"
-#include "actors/runtime/authorize.hpp"
-#include "actors/runtime/bootstrap_wait.hpp"
 #include "actors/runtime/latest.hpp"
-#include "actors/runtime/leadership.hpp"
 
 namespace troupe::actors::problems {
 

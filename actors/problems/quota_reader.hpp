@@ -9,8 +9,8 @@
 #include <utility>
 #include <vector>
 
+#include "actors/cluster_view/state_space.hpp"
 #include "actors/problems/kinds.hpp"
-#include "actors/runtime/state_space.hpp"
 #include "storage/kv_quota/prefix_sizes.hpp"
 
 namespace troupe::actors::problems {

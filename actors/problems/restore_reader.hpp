@@ -5,7 +5,7 @@
 #include <vector>
 
 #include "actors/problems/kinds.hpp"
-#include "actors/runtime/conditions.hpp"
+#include "actors/telemetry/conditions.hpp"
 #include "messages/cluster/history.hpp"
 #include "storage/lmdb/environment.hpp"
 

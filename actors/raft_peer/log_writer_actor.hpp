@@ -8,9 +8,9 @@
 #include <memory>
 #include <vector>
 
+#include "actors/cluster_view/state_space.hpp"
 #include "actors/raft_peer/interface.hpp"
 #include "actors/raft_peer/snapshot_rules.hpp"
-#include "actors/runtime/state_space.hpp"
 #include "storage/log/raft_log.hpp"
 
 namespace troupe::actors::raft {

@@ -8,13 +8,13 @@
 #include <optional>
 #include <string>
 
+#include "actors/cluster_view/key_watchers.hpp"
+#include "actors/cluster_view/leadership.hpp"
 #include "actors/raft_peer/interface.hpp"
 #include "actors/raft_peer/raft_options.hpp"
 #include "actors/raft_peer/snapshot_rules.hpp"
+#include "actors/rpc/hold_timeout.hpp"
 #include "actors/runtime/handoff_pool.hpp"
-#include "actors/runtime/hold_timeout.hpp"
-#include "actors/runtime/key_watchers.hpp"
-#include "actors/runtime/leadership.hpp"
 #include "messages/limits.hpp"
 #include "storage/data_dir/cluster_identity.hpp"
 #include "storage/data_dir/data_directory.hpp"

@@ -13,10 +13,10 @@
 
 #include "actors/raft_peer/catch_up_log.hpp"
 #include "actors/raft_peer/space_core.hpp"
-#include "actors/runtime/conditions.hpp"
 #include "actors/runtime/fatal.hpp"
 #include "actors/runtime/next_tick.hpp"
 #include "actors/runtime/outside.hpp"
+#include "actors/telemetry/conditions.hpp"
 #include "actors/telemetry/log.hpp"
 #include "messages/limits/freshness.hpp"
 #include "messages/limits/raft.hpp"

@@ -16,6 +16,7 @@
 #include <caf/actor.hpp>
 #include <caf/typed_response_promise.hpp>
 
+#include "actors/cluster_view/leadership.hpp"
 #include "actors/raft_peer/apply_lag.hpp"
 #include "actors/raft_peer/awaited_results.hpp"
 #include "actors/raft_peer/interface.hpp"
@@ -25,8 +26,7 @@
 #include "actors/raft_peer/snapshot_mover_actor.hpp"
 #include "actors/raft_peer/state_age.hpp"
 #include "actors/raft_peer/state_checks.hpp"
-#include "actors/runtime/hold_timeout.hpp"
-#include "actors/runtime/leadership.hpp"
+#include "actors/rpc/hold_timeout.hpp"
 #include "messages/limits.hpp"
 #include "storage/data_dir/cluster_identity.hpp"
 #include "storage/log/raft_log.hpp"

@@ -7,11 +7,11 @@
 #include <caf/stateful_actor.hpp>
 #include <caf/typed_event_based_actor.hpp>
 
+#include "actors/cluster_view/seen_state.hpp"
 #include "actors/raft_peer/raft_peer_actor.hpp"
 #include "actors/raft_peer/write_admission.hpp"
-#include "actors/runtime/conditions.hpp"
 #include "actors/runtime/errors.hpp"
-#include "actors/runtime/seen_state.hpp"
+#include "actors/telemetry/conditions.hpp"
 #include "actors/telemetry/log.hpp"
 #include "messages/cluster/link.pb.h"
 #include "messages/go_compat/go_quote.hpp"

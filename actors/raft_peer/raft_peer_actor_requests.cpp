@@ -7,12 +7,12 @@
 #include <caf/stateful_actor.hpp>
 #include <caf/typed_event_based_actor.hpp>
 
+#include "actors/authorization/own_request.hpp"
+#include "actors/cluster_view/leadership_lost.hpp"
 #include "actors/raft_peer/raft_peer_actor.hpp"
 #include "actors/raft_peer/write_admission.hpp"
+#include "actors/rpc/patience.hpp"
 #include "actors/runtime/errors.hpp"
-#include "actors/runtime/leadership_lost.hpp"
-#include "actors/runtime/own_request.hpp"
-#include "actors/runtime/patience.hpp"
 #include "messages/cluster/feature_level.hpp"
 #include "messages/failure_text.hpp"
 #include "messages/limit_reached.hpp"

@@ -7,7 +7,7 @@
 
 #include "actors/runtime/errors.hpp"
 #include "actors/runtime/exceptions.hpp"
-#include "actors/runtime/failed_sync.hpp"
+#include "actors/system/failed_sync.hpp"
 #include "actors/telemetry/log.hpp"
 
 namespace troupe::actors::raft {

@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <utility>
 
-#include "actors/runtime/nameless_file.hpp"
+#include "actors/system/nameless_file.hpp"
 #include "actors/telemetry/log.hpp"
 #include "messages/text/byte_size.hpp"
 #include "storage/data_dir/disk_reserve.hpp"

@@ -9,8 +9,8 @@
 #include <optional>
 #include <variant>
 
+#include "actors/cluster_view/state_space.hpp"
 #include "actors/raft_peer/space_core.hpp"
-#include "actors/runtime/state_space.hpp"
 #include "actors/telemetry/metrics.hpp"
 #include "messages/proposal.pb.h"
 #include "storage/state_machine.hpp"

@@ -8,12 +8,12 @@
 #include <caf/stateful_actor.hpp>
 #include <caf/typed_event_based_actor.hpp>
 
-#include "actors/runtime/conditions.hpp"
 #include "actors/runtime/envelope.hpp"
 #include "actors/runtime/errors.hpp"
-#include "actors/runtime/failed_sync.hpp"
 #include "actors/runtime/fatal.hpp"
 #include "actors/runtime/outside.hpp"
+#include "actors/system/failed_sync.hpp"
+#include "actors/telemetry/conditions.hpp"
 #include "actors/telemetry/log.hpp"
 #include "storage/acl/tables.hpp"
 #include "storage/data_dir/disk_reserve.hpp"

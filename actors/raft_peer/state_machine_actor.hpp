@@ -14,6 +14,8 @@
 #include <caf/actor.hpp>
 #include <caf/typed_response_promise.hpp>
 
+#include "actors/cluster_view/key_watchers.hpp"
+#include "actors/cluster_view/leadership.hpp"
 #include "actors/raft_peer/awaited_results.hpp"
 #include "actors/raft_peer/interface.hpp"
 #include "actors/raft_peer/snapshot_rules.hpp"
@@ -21,8 +23,6 @@
 #include "actors/raft_peer/space_keeper.hpp"
 #include "actors/raft_peer/state_checks.hpp"
 #include "actors/raft_peer/timeline_lines.hpp"
-#include "actors/runtime/key_watchers.hpp"
-#include "actors/runtime/leadership.hpp"
 #include "actors/runtime/next_tick.hpp"
 #include "actors/telemetry/metrics.hpp"
 #include "storage/state_machine.hpp"

@@ -4,7 +4,7 @@
 
 #include <cstdint>
 
-#include "actors/runtime/state_space.hpp"
+#include "actors/cluster_view/state_space.hpp"
 #include "messages/proposal.pb.h"
 #include "messages/result.hpp"
 #include "storage/lmdb/environment.hpp"

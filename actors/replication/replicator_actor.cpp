@@ -8,13 +8,13 @@
 #include <fmt/core.h>
 
 #include "actors/acl/requests.hpp"
+#include "actors/cluster_view/state_changes.hpp"
 #include "actors/replication/requests.hpp"
 #include "actors/rpc/consul/exchange.hpp"
+#include "actors/rpc/freshness.hpp"
+#include "actors/rpc/query_time.hpp"
 #include "actors/rpc/writes.hpp"
-#include "actors/runtime/freshness.hpp"
-#include "actors/runtime/query_time.hpp"
 #include "actors/runtime/spawn_metered.hpp"
-#include "actors/runtime/state_changes.hpp"
 #include "actors/telemetry/log.hpp"
 #include "messages/cluster/cluster_id.hpp"
 #include "messages/config_entry/definition.hpp"

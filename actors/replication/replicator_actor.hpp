@@ -18,11 +18,11 @@
 
 #include <caf/typed_event_based_actor.hpp>
 
+#include "actors/authorization/own_request.hpp"
 #include "actors/replication/lag_clock.hpp"
 #include "actors/replication/replicators.hpp"
 #include "actors/runtime/errors.hpp"
 #include "actors/runtime/next_tick.hpp"
-#include "actors/runtime/own_request.hpp"
 #include "actors/telemetry/metrics.hpp"
 #include "messages/command.pb.h"
 #include "messages/limits.hpp"

@@ -15,7 +15,7 @@
 #include <string>
 #include <type_traits>
 
-#include "actors/runtime/authorize.hpp"
+#include "actors/authorization/authorize.hpp"
 
 namespace troupe::actors {
 

@@ -8,10 +8,10 @@
 #include <vector>
 
 #include "actors/blocking_query/reader_answer.hpp"
+#include "actors/rpc/patience.hpp"
 #include "actors/rpc/request_type.hpp"
 #include "actors/rpc/router/agent_requests.hpp"
 #include "actors/rpc/router/router_actor.hpp"
-#include "actors/runtime/patience.hpp"
 
 namespace troupe::actors {
 

@@ -5,7 +5,7 @@
 #include <chrono>
 #include <cstdint>
 
-#include "actors/runtime/failure_streak.hpp"
+#include "actors/telemetry/failure_streak.hpp"
 
 namespace troupe::actors {
 

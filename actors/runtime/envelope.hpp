@@ -34,6 +34,14 @@ class envelope {
   caf::mailbox_element* element_;
 };
 
+// What to_actor_message() has attached to a message. Null: nothing.
+inline auto attachment_in(const caf::message& message) {
+  return messages::attachment_of(*message.cvals());
+}
+inline auto attachment_in_current_message(caf::local_actor& self) {
+  return messages::attachment_of(self.current_mailbox_element()->content());
+}
+
 // Lets `self` deliver a response that another actor has promised.
 inline caf::response_promise take_over(caf::local_actor& self,
                                        const caf::response_promise& promise) {

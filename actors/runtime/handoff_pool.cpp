@@ -9,8 +9,8 @@
 
 #include "actors/runtime/bell.hpp"
 #include "actors/runtime/pool_gate.hpp"
-#include "actors/runtime/thread_heap.hpp"
 #include "actors/runtime/watchdog/thread_watch.hpp"
+#include "actors/system/thread_heap.hpp"
 
 namespace troupe::actors {
 

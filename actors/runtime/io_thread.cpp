@@ -17,9 +17,9 @@
 #include "actors/runtime/bell.hpp"
 #include "actors/runtime/outside.hpp"
 #include "actors/runtime/side_threads.hpp"
-#include "actors/runtime/thread_heap.hpp"
 #include "actors/runtime/virtual_clock.hpp"
 #include "actors/runtime/watchdog/thread_watch.hpp"
+#include "actors/system/thread_heap.hpp"
 
 namespace troupe::actors {
 

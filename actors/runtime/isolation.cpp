@@ -6,9 +6,9 @@
 #include <string>
 #include <typeinfo>
 
-#include "actors/runtime/crash/crash_handler.hpp"
-#include "actors/runtime/crash/symbols.hpp"
-#include "actors/runtime/crash/thread_stacks.hpp"
+#include "actors/system/crash/crash_handler.hpp"
+#include "actors/system/crash/symbols.hpp"
+#include "actors/system/crash/thread_stacks.hpp"
 #include "actors/telemetry/log.hpp"
 #include "actors/telemetry/log_limit.hpp"
 #include "actors/telemetry/metrics.hpp"

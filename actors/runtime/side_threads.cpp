@@ -10,7 +10,7 @@
 #include <sys/resource.h>
 #include <unistd.h>
 
-#include "actors/runtime/thread_heap.hpp"
+#include "actors/system/thread_heap.hpp"
 
 namespace troupe::actors {
 

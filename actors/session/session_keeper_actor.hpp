@@ -13,8 +13,8 @@
 #include <caf/actor_system.hpp>
 
 #include "actors/raft_peer/interface.hpp"
+#include "actors/rpc/hold_timeout.hpp"
 #include "actors/runtime/handoff_pool.hpp"
-#include "actors/runtime/hold_timeout.hpp"
 #include "actors/session/interface.hpp"
 #include "actors/telemetry/metrics.hpp"
 #include "messages/limits.hpp"

@@ -4,7 +4,7 @@
 #include <string>
 #include <vector>
 
-#include "actors/runtime/conditions.hpp"
+#include "actors/telemetry/conditions.hpp"
 #include "actors/telemetry/log_limit.hpp"
 #include "actors/telemetry/metrics.hpp"
 #include "messages/limit_reached.hpp"

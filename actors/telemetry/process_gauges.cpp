@@ -2,10 +2,10 @@
 
 #include <string>
 
-#include "actors/runtime/cache_budget.hpp"
+#include "actors/cluster_view/seen_state.hpp"
+#include "actors/rpc/results/cache_budget.hpp"
 #include "actors/runtime/isolation.hpp"
-#include "actors/runtime/process_memory.hpp"
-#include "actors/runtime/seen_state.hpp"
+#include "actors/system/process_memory.hpp"
 #include "actors/telemetry/actor_meter.hpp"
 #include "messages/version.hpp"
 

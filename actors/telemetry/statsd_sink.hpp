@@ -11,7 +11,7 @@
 #include <boost/asio/local/datagram_protocol.hpp>
 
 #include "actors/runtime/io_thread.hpp"
-#include "actors/runtime/name_lookup.hpp"
+#include "actors/system/name_lookup.hpp"
 
 namespace troupe::actors {
 

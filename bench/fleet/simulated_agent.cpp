@@ -6,11 +6,11 @@
 #include <google/protobuf/io/coded_stream.h>
 
 #include "actors/agent/registry/anti_entropy_core.hpp"
+#include "actors/rpc/hold_timeout.hpp"
+#include "actors/rpc/patience.hpp"
+#include "actors/rpc/results/checks_digest.hpp"
 #include "actors/rpc/router/server_fault.hpp"
 #include "actors/rpc/transport/greeting.hpp"
-#include "actors/runtime/checks_digest.hpp"
-#include "actors/runtime/hold_timeout.hpp"
-#include "actors/runtime/patience.hpp"
 #include "bench/fleet/mock_pool.hpp"
 #include "messages/acl/acl.pb.h"
 #include "messages/catalog/coordinate.pb.h"

@@ -5,9 +5,9 @@
 #include <fmt/format.h>
 
 #include "actors/net/http_client/transfer.hpp"
-#include "actors/runtime/http_text.hpp"
-#include "actors/runtime/target_url.hpp"
-#include "actors/runtime/text_file.hpp"
+#include "actors/system/http_text.hpp"
+#include "actors/system/target_url.hpp"
+#include "actors/system/text_file.hpp"
 #include "gateway/cli/conversation.hpp"
 #include "gateway/cli/environment.hpp"
 #include "gateway/cli/response_check.hpp"

@@ -8,7 +8,7 @@
 #include <utility>
 #include <vector>
 
-#include "actors/runtime/target_url.hpp"
+#include "actors/system/target_url.hpp"
 #include "gateway/cli/conversation.hpp"
 #include "gateway/cli/response.hpp"
 #include "gateway/cli/response_check.hpp"

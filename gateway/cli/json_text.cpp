@@ -4,7 +4,7 @@
 
 #include <fmt/format.h>
 
-#include "actors/runtime/text_file.hpp"
+#include "actors/system/text_file.hpp"
 #include "messages/error_reason.hpp"
 
 namespace troupe::gateway::cli {

@@ -6,7 +6,7 @@
 #include <cstdint>
 #include <unordered_map>
 
-#include "actors/runtime/rate_limit.hpp"
+#include "actors/rpc/rate_limit.hpp"
 #include "gateway/dns/asked_name.hpp"
 
 namespace troupe::gateway::dns {

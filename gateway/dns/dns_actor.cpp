@@ -5,10 +5,10 @@
 
 #include <caf/send.hpp>
 
+#include "actors/cluster_view/seen_state.hpp"
 #include "actors/runtime/isolation.hpp"
 #include "actors/runtime/next_tick.hpp"
 #include "actors/runtime/outside.hpp"
-#include "actors/runtime/seen_state.hpp"
 #include "gateway/dns/names.hpp"
 #include "gateway/dns/stale_fallback.hpp"
 #include "gateway/dns/wire_message.hpp"

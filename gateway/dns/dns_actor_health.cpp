@@ -1,7 +1,7 @@
 #include "gateway/dns/dns_actor_health.hpp"
 
-#include "actors/runtime/knowledge.hpp"
-#include "actors/runtime/outcome_tracker.hpp"
+#include "actors/rpc/knowledge.hpp"
+#include "actors/telemetry/outcome_tracker.hpp"
 #include "messages/failure_text.hpp"
 
 namespace troupe::gateway::dns {

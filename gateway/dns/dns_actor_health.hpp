@@ -4,8 +4,8 @@
 
 #include <optional>
 
-#include "actors/runtime/authorize.hpp"
-#include "actors/runtime/conditions.hpp"
+#include "actors/authorization/authorize.hpp"
+#include "actors/telemetry/conditions.hpp"
 #include "gateway/dns/asked_name.hpp"
 #include "gateway/dns/settings.hpp"
 

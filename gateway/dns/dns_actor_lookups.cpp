@@ -3,12 +3,12 @@
 #include <utility>
 
 #include "actors/acl/requests.hpp"
+#include "actors/cluster_view/seen_state.hpp"
 #include "actors/prepared_query/requests.hpp"
+#include "actors/rpc/results/encoded_answer.hpp"
 #include "actors/rpc/router/failover_order.hpp"
-#include "actors/runtime/encoded_answer.hpp"
 #include "actors/runtime/errors.hpp"
 #include "actors/runtime/isolation.hpp"
-#include "actors/runtime/seen_state.hpp"
 #include "actors/wan_federator/requests.hpp"
 #include "gateway/dns/dns_actor.hpp"
 #include "gateway/dns/list_findings.hpp"

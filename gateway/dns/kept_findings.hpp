@@ -10,7 +10,7 @@
 #include <string_view>
 #include <unordered_map>
 
-#include "actors/runtime/cache_budget.hpp"
+#include "actors/rpc/results/cache_budget.hpp"
 #include "gateway/dns/findings.hpp"
 
 namespace troupe::gateway::dns {

@@ -15,7 +15,7 @@
 #include <unordered_map>
 #include <vector>
 
-#include "actors/runtime/freshness.hpp"
+#include "actors/rpc/freshness.hpp"
 #include "gateway/dns/findings.hpp"
 #include "messages/limits/dns.hpp"
 

@@ -4,8 +4,8 @@
 #include <memory>
 #include <utility>
 
-#include "actors/runtime/encoded_answer.hpp"
-#include "actors/runtime/list_delta.hpp"
+#include "actors/rpc/results/encoded_answer.hpp"
+#include "actors/rpc/results/list_delta.hpp"
 #include "messages/catalog/wan_addresses.hpp"
 
 namespace troupe::gateway::dns {

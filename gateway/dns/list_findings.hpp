@@ -9,7 +9,7 @@
 #include <string_view>
 #include <vector>
 
-#include "actors/runtime/received_list.hpp"
+#include "actors/rpc/results/received_list.hpp"
 #include "gateway/dns/findings.hpp"
 
 namespace troupe::gateway::dns {

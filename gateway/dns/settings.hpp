@@ -8,7 +8,7 @@
 #include <string_view>
 #include <vector>
 
-#include "actors/runtime/agent_tokens.hpp"
+#include "actors/authorization/agent_tokens.hpp"
 #include "gateway/dns/endpoint.hpp"
 #include "messages/catalog/catalog.pb.h"
 #include "messages/result.hpp"

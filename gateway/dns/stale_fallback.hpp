@@ -10,8 +10,8 @@
 #include <string>
 #include <utility>
 
-#include "actors/runtime/authorize.hpp"
-#include "actors/runtime/cache_budget.hpp"
+#include "actors/authorization/authorize.hpp"
+#include "actors/rpc/results/cache_budget.hpp"
 #include "gateway/dns/last_results.hpp"
 #include "gateway/dns/settings.hpp"
 

@@ -2,7 +2,7 @@
 
 #include <algorithm>
 
-#include "actors/runtime/http_text.hpp"
+#include "actors/system/http_text.hpp"
 #include "gateway/http/url.hpp"
 
 namespace troupe::gateway {

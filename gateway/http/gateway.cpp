@@ -7,12 +7,12 @@
 #include <caf/send.hpp>
 #include <endian.h>
 
-#include "actors/runtime/admission/admission_queue.hpp"
+#include "actors/rpc/admission/admission_queue.hpp"
+#include "actors/rpc/hold_timeout.hpp"
 #include "actors/runtime/errors.hpp"
-#include "actors/runtime/hold_timeout.hpp"
 #include "actors/runtime/next_tick.hpp"
 #include "actors/runtime/outside.hpp"
-#include "actors/runtime/spare_blocks.hpp"
+#include "actors/system/spare_blocks.hpp"
 #include "gateway/http/audit/record.hpp"
 #include "gateway/http/catalog/overview.hpp"
 #include "gateway/http/front_door.hpp"

@@ -19,14 +19,14 @@
 #include <caf/actor_system.hpp>
 
 #include "actors/agent/interface.hpp"
-#include "actors/ca/interface.hpp"
 #include "actors/cluster/interface.hpp"
 #include "actors/gossip_member/interface.hpp"
+#include "actors/mesh/ca/interface.hpp"
 #include "actors/rpc/cache/interface.hpp"
+#include "actors/rpc/results/service_list.hpp"
+#include "actors/rpc/results/shared_answers.hpp"
 #include "actors/runtime/isolation.hpp"
 #include "actors/runtime/relay_actor.hpp"
-#include "actors/runtime/service_list.hpp"
-#include "actors/runtime/shared_answers.hpp"
 #include "gateway/http/endpoint.hpp"
 #include "gateway/http/exchange.hpp"
 #include "gateway/http/gateway_options.hpp"

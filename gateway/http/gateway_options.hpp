@@ -9,8 +9,8 @@
 #include <utility>
 #include <vector>
 
-#include "actors/runtime/agent_tokens.hpp"
-#include "actors/runtime/hold_timeout.hpp"
+#include "actors/authorization/agent_tokens.hpp"
+#include "actors/rpc/hold_timeout.hpp"
 #include "actors/runtime/shared_number.hpp"
 #include "messages/limits.hpp"
 #include "messages/network/allowed_networks.hpp"

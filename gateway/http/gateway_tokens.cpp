@@ -2,9 +2,9 @@
 #include <utility>
 
 #include "actors/acl/requests.hpp"
-#include "actors/runtime/admission/heaviest_callers.hpp"
-#include "actors/runtime/hold_timeout.hpp"
-#include "actors/runtime/token_relay.hpp"
+#include "actors/authorization/token_relay.hpp"
+#include "actors/rpc/admission/heaviest_callers.hpp"
+#include "actors/rpc/hold_timeout.hpp"
 #include "gateway/http/gateway.hpp"
 #include "gateway/http/read_options.hpp"
 #include "messages/limits.hpp"

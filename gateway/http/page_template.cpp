@@ -2,7 +2,7 @@
 
 #include <utility>
 
-#include "actors/runtime/http_text.hpp"
+#include "actors/system/http_text.hpp"
 #include "gateway/http/topology/metrics_proxy.hpp"
 #include "messages/go_compat/go_template.hpp"
 #include "messages/json/json_writer.hpp"

@@ -1,7 +1,7 @@
 // How an HTTP request is admitted when the agent is at its capacity.
 #pragma once
 
-#include "actors/runtime/admission/admission_core.hpp"
+#include "actors/rpc/admission/admission_core.hpp"
 #include "gateway/http/api_request.hpp"
 
 namespace troupe::gateway {

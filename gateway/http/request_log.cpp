@@ -5,7 +5,7 @@
 
 #include <fmt/format.h>
 
-#include "actors/runtime/http_text.hpp"
+#include "actors/system/http_text.hpp"
 #include "actors/telemetry/log.hpp"
 #include "gateway/http/exact_name.hpp"
 #include "gateway/http/url.hpp"

@@ -9,7 +9,7 @@
 #include <string>
 #include <vector>
 
-#include "actors/runtime/shared_row.hpp"
+#include "actors/rpc/results/shared_row.hpp"
 #include "gateway/http/api_response.hpp"
 
 namespace troupe::gateway {

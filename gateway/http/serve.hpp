@@ -9,8 +9,8 @@
 #include <typeinfo>
 #include <utility>
 
+#include "actors/rpc/patience.hpp"
 #include "actors/rpc/request_rule.hpp"
-#include "actors/runtime/patience.hpp"
 #include "gateway/http/api_request.hpp"
 #include "gateway/http/api_response.hpp"
 #include "gateway/http/endpoint.hpp"

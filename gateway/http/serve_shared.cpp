@@ -3,8 +3,8 @@
 // is told that digest has been allowed to see those very rows.
 #include <utility>
 
-#include "actors/runtime/encoded_answer.hpp"
-#include "actors/runtime/received_list.hpp"
+#include "actors/rpc/results/encoded_answer.hpp"
+#include "actors/rpc/results/received_list.hpp"
 #include "gateway/http/gateway.hpp"
 #include "gateway/http/streams/list_changes.hpp"
 

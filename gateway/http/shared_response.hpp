@@ -6,8 +6,8 @@
 #include <optional>
 #include <string>
 
-#include "actors/runtime/shared_answers.hpp"
-#include "actors/runtime/shared_row.hpp"
+#include "actors/rpc/results/shared_answers.hpp"
+#include "actors/rpc/results/shared_row.hpp"
 #include "gateway/http/api_request.hpp"
 #include "gateway/http/api_response.hpp"
 #include "gateway/http/row_array.hpp"

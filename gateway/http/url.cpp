@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <utility>
 
-#include "actors/runtime/url_query.hpp"
+#include "actors/system/url_query.hpp"
 
 namespace troupe::gateway {
 

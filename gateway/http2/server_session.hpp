@@ -9,7 +9,7 @@
 #include <utility>
 #include <vector>
 
-#include "actors/runtime/rate_limit.hpp"
+#include "actors/rpc/rate_limit.hpp"
 
 struct nghttp2_session;
 

@@ -36,7 +36,7 @@ troupe_fuzz(archive LINK troupe_storage
 set(snapshots actors/cluster/snapshots)
 troupe_fuzz(cloud LINK troupe_messages troupe_agent
   SOURCES ${snapshots}/aws_*.cpp ${snapshots}/s3_bucket.cpp deploy/agent/cloud_join/*.cpp
-  INSTRUMENT actors/net/http_client/retries.cpp actors/runtime/target_url.cpp messages/go_compat/go_time.cpp)
+  INSTRUMENT actors/net/http_client/retries.cpp actors/system/target_url.cpp messages/go_compat/go_time.cpp)
 
 troupe_fuzz(consul_rpc LINK troupe_protocols troupe_messages
   INSTRUMENT actors/rpc/consul/wire/*.cpp messages/msgpack/*.cpp)
@@ -45,8 +45,8 @@ troupe_fuzz(consul_snapshot LINK troupe_storage
   INSTRUMENT messages/msgpack/*.cpp storage/consul_snapshot/*.cpp)
 
 troupe_fuzz(credentials LINK troupe_messages troupe_config_text troupe_gateway
-  SOURCES actors/mesh_proxy/retry_hint_core.cpp actors/net/client_hello_core.cpp actors/peering/identity.cpp
-    actors/runtime/spiffe_id.cpp gateway/grpc/services/csr.cpp
+  SOURCES actors/mesh/mesh_proxy/retry_hint_core.cpp actors/net/client_hello_core.cpp actors/peering/identity.cpp
+    actors/authorization/spiffe_id.cpp gateway/grpc/services/csr.cpp
   INSTRUMENT messages/ca/join_token.cpp messages/jwt/*.cpp messages/text/base64.cpp)
 
 troupe_fuzz(dns LINK troupe_protocols
@@ -71,7 +71,7 @@ troupe_fuzz(hcl LINK troupe_messages
 set(probes actors/health_prober/probes)
 troupe_fuzz(http LINK troupe_messages troupe_gateway
   SOURCES ${probes}/*_call.cpp ${probes}/response_body.cpp actors/net/http_client/proxy_rules.cpp
-    actors/runtime/http_text.cpp actors/runtime/target_url.cpp gateway/http/read_options.cpp
+    actors/system/http_text.cpp actors/system/target_url.cpp gateway/http/read_options.cpp
     gateway/http/server/gzip.cpp gateway/http/server/request_parser.cpp gateway/http/url.cpp)
 
 troupe_fuzz(json LINK troupe_messages
@@ -89,8 +89,8 @@ troupe_fuzz(raft_log LINK troupe_storage
 
 troupe_fuzz(rpc_frame LINK troupe_messages troupe_actors
   SOURCES actors/net/byte_stream.cpp actors/rpc/transport/frame_channel.cpp actors/rpc/transport/greeting.cpp
-    actors/runtime/list_delta.cpp
-  INSTRUMENT actors/runtime/received_list.cpp)
+    actors/rpc/results/list_delta.cpp
+  INSTRUMENT actors/rpc/results/received_list.cpp)
 
 troupe_fuzz(sockets LINK troupe_messages troupe_gateway
   SOURCES ${probes}/socks5.cpp gateway/http/server/http2_*.cpp gateway/http/server/server_exchange.cpp gateway/http2/*.cpp

@@ -5,7 +5,7 @@
 
 #include <gtest/gtest.h>
 
-#include "actors/runtime/encoded_answer.hpp"
+#include "actors/rpc/results/encoded_answer.hpp"
 #include "gateway/dns/list_findings.hpp"
 #include "messages/catalog/wan_addresses.hpp"
 

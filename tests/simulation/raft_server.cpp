@@ -268,7 +268,7 @@ bool raft_server::read(std::uint64_t key, read_mode mode, const on_done& done) {
   return true;
 }
 
-// The path of a reader that asks nobody: see actors/runtime/leadership.hpp.
+// The path of a reader that asks nobody: see actors/cluster_view/leadership.hpp.
 bool raft_server::may_read_at_once() const {
   const auto own_term = core_->own_term_index().value;
   if (own_term == 0 || machine_.applied < own_term)

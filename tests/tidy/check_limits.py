@@ -16,17 +16,17 @@ UNITS = {"KiB": 1 << 10, "MiB": 1 << 20, "GiB": 1 << 30, "ms": 0.001, "s": 1, "m
 # Labels that are not the name of their constant.
 CONSTANT_OF = {
     "acl_agent_tokens_max": ("actors/acl/token_resolver.hpp", "tokens_max"),
-    "acl_noted_refusals_max": ("actors/runtime/noted_refusals.hpp", "kinds_max"),
+    "acl_noted_refusals_max": ("actors/authorization/noted_refusals.hpp", "kinds_max"),
     "events_waiting_max": ("actors/gossip_member/events/event_actor.cpp", "unjudged_max"),
     "exec_jobs_max": ("actors/agent/remote_exec/remote_executor.hpp", "jobs_max"),
     "exec_output_bytes_max": ("actors/agent/remote_exec/job_report.hpp", "output_bytes_max"),
     "intentions_bytes_max": ("messages/mesh/intention_limits.hpp", "entry_bytes_max"),
     "identity_response_bytes_max": ("actors/net/http_client/outside_client.cpp", "fetch_bytes_max"),
     "filter_timeout": (SHARED, "patience_default"),
-    "join_token_uses_max": ("actors/ca/enrollment_queries.cpp", "uses_max"),
+    "join_token_uses_max": ("actors/mesh/ca/enrollment_queries.cpp", "uses_max"),
     "jwks_keys_max": ("messages/jwt/keys.cpp", "set_keys_max"),
     "jwt_bytes_max": ("messages/jwt/jwt.cpp", "token_bytes_max"),
-    "observed_sources_max": ("actors/mesh_proxy/audit_core.hpp", "sources_max"),
+    "observed_sources_max": ("actors/mesh/mesh_proxy/audit_core.hpp", "sources_max"),
 }
 # Labels whose value is the default of a setting.
 SETTING_OF = {

@@ -15,14 +15,15 @@ AT_ROOT = {"CMakeLists.txt", "README.md", "actors", "messages", "storage", "gate
 # A folder includes itself and what stands left of it; tests and bench include all and nobody them.
 ORDER = ["messages", "storage", "actors", "gateway", "deploy"]
 # Concerns of actors/ that every other may include.
-SHARED_ACTORS = {"runtime", "net", "telemetry", "rpc", "blocking_query", "replication"}
+SHARED_ACTORS = {"runtime", "system", "authorization", "cluster_view", "net", "telemetry", "rpc", "blocking_query", "replication"}
 # All that a feature shows to others.
 PUBLIC = ("/interface.hpp", "/requests.hpp")
 FILE_LINES_MAX = 900
 
 BANNED = [
     # (what, where it may stand, why)
-    (r"steady_clock::now|system_clock::now", ("actors/runtime/", "actors/telemetry/", "bench/", "tests/", "gateway/cli/", "actors/raft_peer/raft_peer"),
+    (r"steady_clock::now|system_clock::now",
+     ("actors/runtime/", "actors/system/", "actors/telemetry/", "bench/", "tests/", "gateway/cli/", "actors/raft_peer/raft_peer"),
      "time enters through actors/runtime"),
     (r"random_device|\brand\(", ("actors/runtime/", "bench/", "tests/"), "randomness enters through actors/runtime"),
     (r"caf::after\(", ("tests/",), "in a blocking actor it waits by the wall clock, which may step back"),
@@ -35,8 +36,10 @@ BANNED = [
     (r"std::thread\b(?!::hardware_concurrency)|std::mutex\b",
      ("actors/runtime/", "actors/telemetry/", "bench/", "tests/", "deploy/agent/logging/log_lines", "storage/log/raft_log_reader",
       "deploy/agent/logging/queued_sink", "gateway/dns/stale_fallback", "actors/blocking_query/list_cache", "storage/lmdb/write_journal",
-      "actors/catalog/query_metrics", "actors/topology/traffic_requests", "storage/data_dir/disk_reserve", "storage/state_machine"),
-     "threads belong to actors/runtime"),
+      "actors/catalog/query_metrics", "actors/mesh/topology/traffic_requests", "storage/data_dir/disk_reserve", "storage/state_machine",
+      "actors/system/", "actors/authorization/", "actors/cluster_view/", "actors/rpc/admission/heaviest_callers",
+      "actors/rpc/results/received_list", "actors/rpc/signing_limit"),
+     "threads and locks belong to the shared folders"),
     (r"caf::(detail|scheduler|execution_unit|resumable|type_erased|(make_)?mailbox_element|(make_)?message_(id|view)|invoke_message|typed_mpi)"
      r"|current_mailbox_element|new_request_id\(|[>.]enqueue\(|\.cvals\(|\.stages\(", ("actors/runtime/", "tests/"),
      "CAF's internals stay in actors/runtime: see its README"),
@@ -50,6 +53,11 @@ FOREIGN = [
     ("storage/", r"<(caf|boost)"),
     ("gateway/", r'"storage/'),
 ]
+
+
+def feature_of(name):
+    """The folder below the layer; actors/mesh only groups features."""
+    return name.replace("actors/mesh/", "actors/", 1).split("/")[1]
 
 
 def include_faults(name, text):
@@ -66,7 +74,7 @@ def include_faults(name, text):
             if "/assembly/" not in name:
                 yield f"{name}: {line}: a feature does not depend on the list of all features"
         elif top in ("actors", "gateway") and into == "actors" and "/assembly/" not in name:
-            own, theirs = name.split("/")[1], path.split("/")[1]
+            own, theirs = feature_of(name), feature_of(path)
             if theirs != own and theirs not in SHARED_ACTORS and not path.endswith(PUBLIC) and (own, theirs) not in AGREED:
                 yield f"{name}: {line}: of another feature only interface.hpp and requests.hpp are public"
     if "<caf/" in text and "<boost/beast" in text:

@@ -9,7 +9,7 @@
 #include <utility>
 #include <vector>
 
-#include "actors/runtime/follower_table.hpp"
+#include "actors/rpc/follower_table.hpp"
 #include "messages/config_entry/service_config_query.pb.h"
 #include "messages/result.hpp"
 

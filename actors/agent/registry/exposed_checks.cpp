@@ -4,7 +4,7 @@
 #include <cstdint>
 #include <utility>
 
-#include "actors/runtime/target_url.hpp"
+#include "actors/system/target_url.hpp"
 #include "messages/network/host_port.hpp"
 
 namespace troupe::actors {

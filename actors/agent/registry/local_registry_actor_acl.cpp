@@ -4,9 +4,9 @@
 #include <caf/send.hpp>
 
 #include "actors/agent/registry/local_registry_actor_state.hpp"
+#include "actors/authorization/authorize_writes.hpp"
+#include "actors/authorization/own_request.hpp"
 #include "actors/rpc/writes.hpp"
-#include "actors/runtime/authorize_writes.hpp"
-#include "actors/runtime/own_request.hpp"
 #include "actors/telemetry/log.hpp"
 
 namespace troupe::actors {

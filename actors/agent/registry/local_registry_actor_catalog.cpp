@@ -3,12 +3,12 @@
 #include <utility>
 
 #include "actors/agent/registry/local_registry_actor_state.hpp"
+#include "actors/authorization/own_request.hpp"
 #include "actors/catalog/requests.hpp"
+#include "actors/rpc/freshness.hpp"
+#include "actors/rpc/results/checks_digest.hpp"
 #include "actors/rpc/writes.hpp"
-#include "actors/runtime/checks_digest.hpp"
 #include "actors/runtime/errors.hpp"
-#include "actors/runtime/freshness.hpp"
-#include "actors/runtime/own_request.hpp"
 #include "actors/telemetry/log.hpp"
 #include "messages/catalog/check_ids.hpp"
 #include "messages/error_reason.hpp"

@@ -1,10 +1,10 @@
 // What the catalog does not show: rejected updates, and instances that were reaped.
 #include "actors/acl/requests.hpp"
 #include "actors/agent/registry/local_registry_actor_state.hpp"
+#include "actors/authorization/own_request.hpp"
+#include "actors/cluster_view/reaped_instance.hpp"
 #include "actors/rpc/writes.hpp"
 #include "actors/runtime/errors.hpp"
-#include "actors/runtime/own_request.hpp"
-#include "actors/runtime/reaped_instance.hpp"
 #include "messages/catalog/check_ids.hpp"
 
 namespace troupe::actors {

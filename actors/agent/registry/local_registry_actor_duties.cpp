@@ -7,7 +7,7 @@
 
 #include "actors/agent/registry/local_registry_actor_state.hpp"
 #include "actors/agent/registry/sidecar.hpp"
-#include "actors/runtime/authorize.hpp"
+#include "actors/authorization/authorize.hpp"
 #include "actors/runtime/errors.hpp"
 #include "actors/telemetry/log.hpp"
 #include "messages/catalog/check_ids.hpp"

@@ -6,7 +6,7 @@
 #include <google/protobuf/util/message_differencer.h>
 
 #include "actors/agent/registry/local_registry_actor_state.hpp"
-#include "actors/runtime/authorize.hpp"
+#include "actors/authorization/authorize.hpp"
 #include "actors/telemetry/log.hpp"
 #include "messages/go_compat/go_quote.hpp"
 #include "messages/mesh/central_config.hpp"

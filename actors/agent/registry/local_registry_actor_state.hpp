@@ -31,10 +31,10 @@
 #include "actors/agent/registry/orders.hpp"
 #include "actors/agent/registry/port_owners.hpp"
 #include "actors/agent/registry/registry_store.hpp"
-#include "actors/runtime/conditions.hpp"
-#include "actors/runtime/freshness.hpp"
-#include "actors/runtime/hold_timeout.hpp"
+#include "actors/rpc/freshness.hpp"
+#include "actors/rpc/hold_timeout.hpp"
 #include "actors/runtime/next_tick.hpp"
+#include "actors/telemetry/conditions.hpp"
 #include "messages/limits.hpp"
 #include "messages/proposal.pb.h"
 

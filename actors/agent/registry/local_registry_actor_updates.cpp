@@ -4,7 +4,7 @@
 
 #include "actors/agent/registry/local_registry_actor_state.hpp"
 #include "actors/agent/registry/service_update.hpp"
-#include "actors/runtime/authorize_writes.hpp"
+#include "actors/authorization/authorize_writes.hpp"
 #include "actors/runtime/errors.hpp"
 #include "messages/go_compat/go_quote.hpp"
 #include "messages/text/ascii.hpp"

@@ -1,8 +1,8 @@
 #include "actors/agent/registry/port_claims.hpp"
 
-#include "actors/mesh_proxy/config_reader.hpp"
-#include "actors/mesh_proxy/gateway_binds_core.hpp"
-#include "actors/runtime/target_url.hpp"
+#include "actors/mesh/mesh_proxy/config_reader.hpp"
+#include "actors/mesh/mesh_proxy/gateway_binds_core.hpp"
+#include "actors/system/target_url.hpp"
 #include "messages/mesh/central_config.hpp"
 #include "messages/network/ip_address.hpp"
 #include "messages/text/ascii.hpp"

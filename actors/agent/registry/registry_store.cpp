@@ -20,7 +20,7 @@
 
 #include "actors/agent/registry/consul_files.hpp"
 #include "actors/agent/registry/service_validation.hpp"
-#include "actors/runtime/failed_sync.hpp"
+#include "actors/system/failed_sync.hpp"
 #include "messages/json/json_writer.hpp"
 #include "messages/limits.hpp"
 #include "storage/data_dir/data_directory.hpp"

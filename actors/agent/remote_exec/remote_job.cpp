@@ -2,9 +2,9 @@
 
 #include <utility>
 
-#include "actors/runtime/http_text.hpp"
 #include "actors/runtime/outside.hpp"
 #include "actors/runtime/side_threads.hpp"
+#include "actors/system/http_text.hpp"
 #include "actors/telemetry/log.hpp"
 #include "messages/agent/remote_exec.hpp"
 #include "messages/json/json_codec.hpp"

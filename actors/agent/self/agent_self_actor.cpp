@@ -12,16 +12,16 @@
 #include <caf/stateful_actor.hpp>
 #include <caf/typed_event_based_actor.hpp>
 
-#include "actors/ca/requests.hpp"
+#include "actors/authorization/authorize.hpp"
+#include "actors/authorization/own_request.hpp"
 #include "actors/catalog/requests.hpp"
 #include "actors/cluster/requests.hpp"
-#include "actors/runtime/authorize.hpp"
+#include "actors/mesh/ca/requests.hpp"
+#include "actors/rpc/filter_deadline.hpp"
+#include "actors/rpc/patience.hpp"
 #include "actors/runtime/errors.hpp"
 #include "actors/runtime/exceptions.hpp"
-#include "actors/runtime/filter_deadline.hpp"
 #include "actors/runtime/isolated_request.hpp"
-#include "actors/runtime/own_request.hpp"
-#include "actors/runtime/patience.hpp"
 #include "actors/runtime/spawn_metered.hpp"
 #include "actors/telemetry/host_facts.hpp"
 #include "actors/telemetry/host_gauges.hpp"

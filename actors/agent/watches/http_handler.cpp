@@ -15,9 +15,9 @@
 #include "actors/health_prober/probes/response_body.hpp"
 #include "actors/net/http_client/async_transfer.hpp"
 #include "actors/net/http_client/proxy_rules.hpp"
-#include "actors/runtime/http_text.hpp"
 #include "actors/runtime/outside.hpp"
-#include "actors/runtime/target_url.hpp"
+#include "actors/system/http_text.hpp"
+#include "actors/system/target_url.hpp"
 #include "messages/limits/checks.hpp"
 
 namespace troupe::actors::watches {

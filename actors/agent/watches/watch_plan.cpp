@@ -8,7 +8,7 @@
 
 #include <fmt/format.h>
 
-#include "actors/runtime/http_text.hpp"
+#include "actors/system/http_text.hpp"
 #include "messages/go_compat/go_duration.hpp"
 #include "messages/limits.hpp"
 #include "messages/limits/checks.hpp"

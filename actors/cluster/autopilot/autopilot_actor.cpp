@@ -9,18 +9,18 @@
 #include <caf/stateful_actor.hpp>
 #include <caf/typed_event_based_actor.hpp>
 
+#include "actors/authorization/own_request.hpp"
 #include "actors/cluster/autopilot/autopilot_core.hpp"
 #include "actors/cluster/autopilot/server_members.hpp"
 #include "actors/cluster/autopilot/state_check_core.hpp"
 #include "actors/cluster/requests.hpp"
 #include "actors/cluster/upgrade/upgrade_survey.hpp"
+#include "actors/rpc/hold_timeout.hpp"
 #include "actors/rpc/writes.hpp"
-#include "actors/runtime/conditions.hpp"
 #include "actors/runtime/errors.hpp"
-#include "actors/runtime/hold_timeout.hpp"
-#include "actors/runtime/own_request.hpp"
 #include "actors/runtime/spawn_metered.hpp"
 #include "actors/session/requests.hpp"
+#include "actors/telemetry/conditions.hpp"
 #include "actors/telemetry/log.hpp"
 #include "messages/go_compat/go_quote.hpp"
 #include "messages/limits.hpp"

@@ -9,12 +9,12 @@
 #include <caf/stateful_actor.hpp>
 #include <caf/typed_event_based_actor.hpp>
 
+#include "actors/authorization/own_request.hpp"
 #include "actors/cluster/monitor/discard.hpp"
 #include "actors/cluster/monitor/server_survey.hpp"
+#include "actors/cluster_view/seen_state.hpp"
 #include "actors/rpc/consul/exchange.hpp"
 #include "actors/runtime/errors.hpp"
-#include "actors/runtime/own_request.hpp"
-#include "actors/runtime/seen_state.hpp"
 #include "actors/runtime/spawn_metered.hpp"
 #include "actors/telemetry/log.hpp"
 #include "messages/catalog/catalog.pb.h"

@@ -1,4 +1,4 @@
-// On every agent: surveys servers for actors/runtime/history, and acts on its decisions.
+// On every agent: surveys servers for actors/cluster_view/history, and acts on its decisions.
 #pragma once
 
 #include <functional>
@@ -7,13 +7,13 @@
 
 #include <caf/actor.hpp>
 
+#include "actors/authorization/authorize.hpp"
 #include "actors/cluster/interface.hpp"
 #include "actors/cluster/monitor/server_survey.hpp"
+#include "actors/cluster_view/leadership.hpp"
+#include "actors/cluster_view/node_directory.hpp"
 #include "actors/gossip_member/interface.hpp"
 #include "actors/rpc/transport/link_directory.hpp"
-#include "actors/runtime/authorize.hpp"
-#include "actors/runtime/leadership.hpp"
-#include "actors/runtime/node_directory.hpp"
 
 namespace troupe::actors::cluster_monitor {
 

@@ -1,12 +1,12 @@
-// Decides which of two servers with one node ID stops. Pure; actors/runtime/history/README.md has
-// the rules.
+// Decides which of two servers with one node ID stops. Pure; actors/cluster_view/history/README.md
+// has the rules.
 #pragma once
 
 #include <cstdint>
 #include <string>
 
 #include "actors/cluster/monitor/server_survey.hpp"
-#include "actors/runtime/pool_identity.hpp"
+#include "actors/cluster_view/pool_identity.hpp"
 
 namespace troupe::actors::cluster_monitor {
 

@@ -8,10 +8,10 @@
 #include <utility>
 #include <vector>
 
+#include "actors/authorization/own_request.hpp"
 #include "actors/cluster/requests.hpp"
+#include "actors/rpc/freshness.hpp"
 #include "actors/runtime/errors.hpp"
-#include "actors/runtime/freshness.hpp"
-#include "actors/runtime/own_request.hpp"
 #include "messages/cluster/feature_level.hpp"
 #include "messages/command.pb.h"
 #include "messages/go_compat/go_quote.hpp"

@@ -9,7 +9,7 @@
 #include <fmt/chrono.h>
 #include <fmt/format.h>
 
-#include "actors/runtime/seen_state.hpp"
+#include "actors/cluster_view/seen_state.hpp"
 #include "messages/cluster/link.pb.h"
 #include "messages/text/byte_size.hpp"
 

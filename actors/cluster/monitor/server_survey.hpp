@@ -6,8 +6,8 @@
 #include <string>
 #include <vector>
 
-#include "actors/runtime/conditions.hpp"
-#include "actors/runtime/history/history_core.hpp"
+#include "actors/cluster_view/history/history_core.hpp"
+#include "actors/telemetry/conditions.hpp"
 #include "messages/cluster/raft.pb.h"
 
 namespace troupe::actors::cluster_monitor {

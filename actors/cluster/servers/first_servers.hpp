@@ -16,7 +16,7 @@
 #include <vector>
 
 #include "actors/cluster/servers/server_list.hpp"
-#include "actors/runtime/bootstrap_wait.hpp"
+#include "actors/cluster_view/bootstrap_wait.hpp"
 
 namespace troupe::actors::servers {
 

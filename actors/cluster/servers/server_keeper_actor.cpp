@@ -8,15 +8,15 @@
 #include <caf/stateful_actor.hpp>
 #include <caf/typed_event_based_actor.hpp>
 
+#include "actors/authorization/own_request.hpp"
 #include "actors/cluster/requests.hpp"
 #include "actors/cluster/servers/dev_clusters.hpp"
 #include "actors/cluster/servers/first_servers.hpp"
 #include "actors/cluster/servers/server_changes.hpp"
+#include "actors/cluster_view/history/history_core.hpp"
+#include "actors/cluster_view/seen_state.hpp"
 #include "actors/runtime/errors.hpp"
-#include "actors/runtime/history/history_core.hpp"
 #include "actors/runtime/next_tick.hpp"
-#include "actors/runtime/own_request.hpp"
-#include "actors/runtime/seen_state.hpp"
 #include "actors/runtime/spawn_metered.hpp"
 #include "actors/telemetry/log.hpp"
 #include "messages/limits/freshness.hpp"

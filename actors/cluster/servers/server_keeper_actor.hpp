@@ -11,9 +11,9 @@
 #include <caf/actor_system.hpp>
 
 #include "actors/cluster/interface.hpp"
+#include "actors/cluster_view/bootstrap_wait.hpp"
 #include "actors/gossip_member/interface.hpp"
 #include "actors/raft_peer/interface.hpp"
-#include "actors/runtime/bootstrap_wait.hpp"
 #include "actors/runtime/latest.hpp"
 #include "messages/cluster/link.pb.h"
 

@@ -7,9 +7,9 @@
 
 #include <caf/event_based_actor.hpp>
 
+#include "actors/authorization/own_request.hpp"
 #include "actors/runtime/exceptions.hpp"
 #include "actors/runtime/outside.hpp"
-#include "actors/runtime/own_request.hpp"
 #include "actors/telemetry/log.hpp"
 #include "messages/cluster/server_tags.hpp"
 #include "messages/network/host_port.hpp"

@@ -11,8 +11,8 @@
 #include <caf/actor_system.hpp>
 
 #include "actors/cluster/interface.hpp"
+#include "actors/cluster_view/leadership.hpp"
 #include "actors/raft_peer/interface.hpp"
-#include "actors/runtime/leadership.hpp"
 #include "storage/state_machine.hpp"
 
 namespace troupe::actors::snapshots {

@@ -18,8 +18,8 @@
 #include "actors/cluster/snapshots/aws_xml.hpp"
 #include "actors/cluster/snapshots/s3_signature.hpp"
 #include "actors/net/http_client/retries.hpp"
-#include "actors/runtime/http_text.hpp"
-#include "actors/runtime/text_file.hpp"
+#include "actors/system/http_text.hpp"
+#include "actors/system/text_file.hpp"
 #include "messages/go_compat/go_time.hpp"
 
 namespace troupe::actors::snapshots {

@@ -7,8 +7,8 @@
 #include <fmt/core.h>
 
 #include "actors/net/http_client/curl_transport.hpp"
-#include "actors/runtime/http_text.hpp"
-#include "actors/runtime/target_url.hpp"
+#include "actors/system/http_text.hpp"
+#include "actors/system/target_url.hpp"
 
 namespace troupe::actors::snapshots {
 

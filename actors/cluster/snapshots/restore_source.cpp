@@ -4,7 +4,7 @@
 
 #include <fmt/core.h>
 
-#include "actors/runtime/nameless_file.hpp"
+#include "actors/system/nameless_file.hpp"
 #include "actors/telemetry/log.hpp"
 #include "messages/go_compat/go_quote.hpp"
 #include "messages/text/ascii.hpp"

@@ -11,7 +11,7 @@
 
 #include "actors/cluster/snapshots/aws_xml.hpp"
 #include "actors/net/http_client/retries.hpp"
-#include "actors/runtime/http_text.hpp"
+#include "actors/system/http_text.hpp"
 #include "messages/go_compat/go_quote.hpp"
 #include "messages/text/base64.hpp"
 #include "storage/archive/digest.hpp"

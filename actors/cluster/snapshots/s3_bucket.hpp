@@ -13,7 +13,7 @@
 #include "actors/cluster/snapshots/aws_credential_sources.hpp"
 #include "actors/cluster/snapshots/s3_signature.hpp"
 #include "actors/net/http_client/transport.hpp"
-#include "actors/runtime/target_url.hpp"
+#include "actors/system/target_url.hpp"
 #include "messages/result.hpp"
 
 namespace troupe::actors::snapshots {

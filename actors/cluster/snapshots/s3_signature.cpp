@@ -7,7 +7,7 @@
 #include <openssl/evp.h>
 #include <openssl/hmac.h>
 
-#include "actors/runtime/http_text.hpp"
+#include "actors/system/http_text.hpp"
 #include "messages/ensure.hpp"
 #include "messages/text/hex.hpp"
 #include "storage/archive/digest.hpp"

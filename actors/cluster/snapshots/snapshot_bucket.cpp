@@ -2,7 +2,7 @@
 
 #include "actors/cluster/snapshots/kept_files.hpp"
 #include "actors/cluster/snapshots/snapshot_folder.hpp"
-#include "actors/runtime/nameless_file.hpp"
+#include "actors/system/nameless_file.hpp"
 
 namespace troupe::actors::snapshots {
 

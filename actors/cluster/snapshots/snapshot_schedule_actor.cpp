@@ -6,12 +6,12 @@
 #include <caf/stateful_actor.hpp>
 #include <caf/typed_event_based_actor.hpp>
 
-#include "actors/runtime/conditions.hpp"
+#include "actors/cluster_view/server_facts.hpp"
 #include "actors/runtime/errors.hpp"
-#include "actors/runtime/nameless_file.hpp"
 #include "actors/runtime/next_tick.hpp"
-#include "actors/runtime/server_facts.hpp"
 #include "actors/runtime/spawn_metered.hpp"
+#include "actors/system/nameless_file.hpp"
+#include "actors/telemetry/conditions.hpp"
 #include "actors/telemetry/log.hpp"
 #include "storage/archive/archive.hpp"
 

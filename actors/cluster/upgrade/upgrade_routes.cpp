@@ -6,11 +6,11 @@
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
+#include "actors/authorization/own_request.hpp"
 #include "actors/cluster/interface.hpp"
 #include "actors/cluster/requests.hpp"
 #include "actors/rpc/router/router_actor.hpp"
 #include "actors/runtime/errors.hpp"
-#include "actors/runtime/own_request.hpp"
 #include "messages/error_reason.hpp"
 
 namespace troupe::actors {

@@ -8,8 +8,8 @@
 
 #include <caf/typed_event_based_actor.hpp>
 
+#include "actors/authorization/own_request.hpp"
 #include "actors/cluster/upgrade/upgrade_status.hpp"
-#include "actors/runtime/own_request.hpp"
 
 namespace troupe::actors::autopilot {
 

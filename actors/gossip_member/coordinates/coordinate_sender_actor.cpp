@@ -7,11 +7,11 @@
 #include <caf/stateful_actor.hpp>
 #include <caf/typed_event_based_actor.hpp>
 
+#include "actors/authorization/own_request.hpp"
 #include "actors/gossip_member/coordinates/coordinate_interval.hpp"
 #include "actors/gossip_member/requests.hpp"
+#include "actors/rpc/hold_timeout.hpp"
 #include "actors/runtime/errors.hpp"
-#include "actors/runtime/hold_timeout.hpp"
-#include "actors/runtime/own_request.hpp"
 #include "actors/runtime/spawn_metered.hpp"
 #include "actors/telemetry/log.hpp"
 #include "messages/limits.hpp"

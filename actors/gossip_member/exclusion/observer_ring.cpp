@@ -1,7 +1,7 @@
 #include "actors/gossip_member/exclusion/observer_ring.hpp"
 
 #include "actors/gossip_member/wire/big_endian.hpp"
-#include "actors/runtime/digest.hpp"
+#include "actors/rpc/results/digest.hpp"
 
 namespace troupe::actors::gossip::exclusion {
 

@@ -7,11 +7,11 @@
 #include <caf/stateful_actor.hpp>
 #include <caf/typed_event_based_actor.hpp>
 
+#include "actors/authorization/authorize.hpp"
+#include "actors/authorization/own_request.hpp"
 #include "actors/gossip_member/pools/pool_reports.hpp"
 #include "actors/gossip_member/requests.hpp"
-#include "actors/runtime/authorize.hpp"
 #include "actors/runtime/errors.hpp"
-#include "actors/runtime/own_request.hpp"
 #include "actors/runtime/spawn_metered.hpp"
 #include "messages/limits/gossip.hpp"
 

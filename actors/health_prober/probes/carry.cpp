@@ -8,7 +8,7 @@
 #include <boost/asio/detached.hpp>
 #include <boost/asio/ssl/error.hpp>
 
-#include "actors/runtime/go_words.hpp"
+#include "actors/system/go_words.hpp"
 
 namespace troupe::actors {
 

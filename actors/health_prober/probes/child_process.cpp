@@ -16,8 +16,8 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
-#include "actors/runtime/exit_descriptor.hpp"
-#include "actors/runtime/open_files.hpp"
+#include "actors/system/exit_descriptor.hpp"
+#include "actors/system/open_files.hpp"
 
 extern char** environ;
 

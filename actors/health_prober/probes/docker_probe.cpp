@@ -12,7 +12,7 @@
 #include "actors/health_prober/probes/carry.hpp"
 #include "actors/health_prober/probes/docker_output.hpp"
 #include "actors/health_prober/probes/http1_call.hpp"
-#include "actors/runtime/target_url.hpp"
+#include "actors/system/target_url.hpp"
 #include "messages/agent/agent.pb.h"
 #include "messages/agent/docker.pb.h"
 #include "messages/go_compat/go_duration.hpp"

@@ -6,7 +6,7 @@
 
 #include <fmt/core.h>
 
-#include "actors/runtime/http_text.hpp"
+#include "actors/system/http_text.hpp"
 
 namespace troupe::actors {
 

@@ -7,7 +7,7 @@
 
 #include <fmt/core.h>
 
-#include "actors/runtime/http_text.hpp"
+#include "actors/system/http_text.hpp"
 #include "messages/go_compat/go_quote.hpp"
 #include "messages/limits.hpp"
 

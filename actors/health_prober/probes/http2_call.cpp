@@ -10,7 +10,7 @@
 #include <fmt/core.h>
 #include <nghttp2/nghttp2.h>
 
-#include "actors/runtime/http_text.hpp"
+#include "actors/system/http_text.hpp"
 #include "messages/ensure.hpp"
 
 namespace troupe::actors {

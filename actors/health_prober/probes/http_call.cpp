@@ -2,7 +2,7 @@
 
 #include <algorithm>
 
-#include "actors/runtime/http_text.hpp"
+#include "actors/system/http_text.hpp"
 #include "messages/limits.hpp"
 
 namespace troupe::actors {

@@ -10,7 +10,7 @@
 #include "actors/health_prober/probes/byte_stream.hpp"
 #include "actors/health_prober/probes/probe_run.hpp"
 #include "actors/health_prober/probes/tls.hpp"
-#include "actors/runtime/target_url.hpp"
+#include "actors/system/target_url.hpp"
 
 namespace troupe::actors {
 

@@ -14,7 +14,7 @@
 #include "actors/health_prober/probes/http_connection.hpp"
 #include "actors/health_prober/probes/response_body.hpp"
 #include "actors/net/http_client/proxy_rules.hpp"
-#include "actors/runtime/http_text.hpp"
+#include "actors/system/http_text.hpp"
 #include "messages/limits/checks.hpp"
 
 namespace troupe::actors {

@@ -11,7 +11,7 @@
 #include "actors/net/http_client/proxy_rules.hpp"
 #include "actors/net/tls_context.hpp"
 #include "actors/runtime/latest.hpp"
-#include "actors/runtime/name_lookup.hpp"
+#include "actors/system/name_lookup.hpp"
 #include "messages/network/allowed_networks.hpp"
 #include "messages/result.hpp"
 

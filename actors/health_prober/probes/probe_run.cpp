@@ -6,7 +6,7 @@
 #include <boost/asio/co_spawn.hpp>
 
 #include "actors/health_prober/probes/dialer.hpp"
-#include "actors/runtime/go_words.hpp"
+#include "actors/system/go_words.hpp"
 #include "messages/network/host_port.hpp"
 
 namespace troupe::actors {

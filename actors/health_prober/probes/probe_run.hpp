@@ -16,7 +16,7 @@
 #include "actors/health_prober/check_result.hpp"
 #include "actors/health_prober/probes/byte_stream.hpp"
 #include "actors/health_prober/probes/probe_environment.hpp"
-#include "actors/runtime/target_url.hpp"
+#include "actors/system/target_url.hpp"
 
 namespace troupe::actors {
 

@@ -10,7 +10,7 @@
 #include <boost/asio/ip/address.hpp>
 #include <fmt/core.h>
 
-#include "actors/runtime/go_words.hpp"
+#include "actors/system/go_words.hpp"
 
 namespace troupe::actors {
 

@@ -7,7 +7,7 @@
 #include <boost/asio/awaitable.hpp>
 
 #include "actors/health_prober/probes/byte_stream.hpp"
-#include "actors/runtime/target_url.hpp"
+#include "actors/system/target_url.hpp"
 
 namespace troupe::actors {
 

@@ -8,7 +8,7 @@
 #include <openssl/ssl.h>
 
 #include "actors/net/tls_verify.hpp"
-#include "actors/runtime/go_words.hpp"
+#include "actors/system/go_words.hpp"
 
 namespace troupe::actors {
 

@@ -7,7 +7,7 @@
 #include <boost/asio/ip/udp.hpp>
 #include <fmt/core.h>
 
-#include "actors/runtime/go_words.hpp"
+#include "actors/system/go_words.hpp"
 #include "messages/network/host_port.hpp"
 
 namespace troupe::actors {

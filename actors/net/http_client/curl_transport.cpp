@@ -9,7 +9,7 @@
 #include <poll.h>
 
 #include "actors/net/http_client/transfer.hpp"
-#include "actors/runtime/target_url.hpp"
+#include "actors/system/target_url.hpp"
 #include "messages/error_reason.hpp"
 #include "messages/network/ip_address.hpp"
 

@@ -12,12 +12,12 @@
 #include <boost/asio/post.hpp>
 #include <boost/asio/steady_timer.hpp>
 
+#include "actors/authorization/document_cache.hpp"
 #include "actors/net/http_client/async_transfer.hpp"
 #include "actors/net/http_client/proxy_rules.hpp"
 #include "actors/net/tls_context.hpp"
-#include "actors/runtime/document_cache.hpp"
 #include "actors/runtime/outside.hpp"
-#include "actors/runtime/target_url.hpp"
+#include "actors/system/target_url.hpp"
 #include "messages/jwt/json.hpp"
 #include "messages/limit_reached.hpp"
 

@@ -8,7 +8,7 @@
 #include <boost/asio/ip/network_v4.hpp>
 #include <boost/asio/ip/network_v6.hpp>
 
-#include "actors/runtime/http_text.hpp"
+#include "actors/system/http_text.hpp"
 
 namespace troupe::actors {
 

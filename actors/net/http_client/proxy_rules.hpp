@@ -5,7 +5,7 @@
 #include <optional>
 #include <string>
 
-#include "actors/runtime/target_url.hpp"
+#include "actors/system/target_url.hpp"
 #include "messages/result.hpp"
 
 namespace troupe::actors {

@@ -21,8 +21,8 @@
 #include "actors/net/http_client/curl_handles.hpp"
 #include "actors/net/http_client/curl_tls.hpp"
 #include "actors/net/http_client/curl_transport.hpp"
-#include "actors/runtime/go_words.hpp"
-#include "actors/runtime/http_text.hpp"
+#include "actors/system/go_words.hpp"
+#include "actors/system/http_text.hpp"
 #include "messages/network/host_port.hpp"
 #include "messages/text/base64.hpp"
 

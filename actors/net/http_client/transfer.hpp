@@ -12,7 +12,7 @@
 
 #include "actors/net/http_client/transport.hpp"
 #include "actors/net/tls_context.hpp"
-#include "actors/runtime/target_url.hpp"
+#include "actors/system/target_url.hpp"
 #include "messages/result.hpp"
 
 namespace troupe::actors::http_client {

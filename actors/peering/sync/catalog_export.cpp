@@ -4,8 +4,8 @@
 #include <array>
 #include <utility>
 
+#include "actors/authorization/spiffe_id.hpp"
 #include "actors/peering/sync/import_rules.hpp"
-#include "actors/runtime/spiffe_id.hpp"
 #include "messages/config_entry/definition.hpp"
 #include "messages/config_entry/kinds/exported_services.hpp"
 #include "messages/peering/names.hpp"

@@ -5,8 +5,8 @@
 
 #include <fmt/core.h>
 
-#include "actors/runtime/canonical_bytes.hpp"
-#include "actors/runtime/spiffe_id.hpp"
+#include "actors/authorization/spiffe_id.hpp"
+#include "actors/rpc/results/canonical_bytes.hpp"
 #include "messages/catalog/tag_limit.hpp"
 #include "messages/limits/catalog.hpp"
 #include "messages/network/host_name.hpp"

@@ -6,10 +6,10 @@
 #include <caf/actor_system.hpp>
 #include <caf/send.hpp>
 
+#include "actors/authorization/own_request.hpp"
 #include "actors/rpc/writes.hpp"
 #include "actors/runtime/errors.hpp"
 #include "actors/runtime/io_actor.hpp"
-#include "actors/runtime/own_request.hpp"
 #include "messages/command.pb.h"
 
 namespace troupe::actors::peering {

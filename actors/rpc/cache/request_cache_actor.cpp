@@ -8,13 +8,13 @@
 #include <caf/result.hpp>
 #include <caf/send.hpp>
 
+#include "actors/cluster_view/seen_state.hpp"
 #include "actors/rpc/cache/request_key.hpp"
 #include "actors/rpc/cache/shown_answer.hpp"
+#include "actors/rpc/results/checks_digest.hpp"
 #include "actors/runtime/cancelled.hpp"
-#include "actors/runtime/checks_digest.hpp"
 #include "actors/runtime/errors.hpp"
 #include "actors/runtime/next_tick.hpp"
-#include "actors/runtime/seen_state.hpp"
 #include "messages/limits/freshness.hpp"
 #include "messages/peering/peer_of.hpp"
 

@@ -20,14 +20,14 @@
 #pragma GCC diagnostic pop
 #include "actors/acl/requests.hpp"
 #include "actors/acl/token_resolver.hpp"
-#include "actors/ca/requests.hpp"
 #include "actors/catalog/requests.hpp"
 #include "actors/config_entry/requests.hpp"
-#include "actors/intention/requests.hpp"
-#include "actors/proxy_config/requests.hpp"
+#include "actors/mesh/ca/requests.hpp"
+#include "actors/mesh/intention/requests.hpp"
+#include "actors/mesh/proxy_config/requests.hpp"
 #include "actors/rpc/cache/interface.hpp"
 #include "actors/rpc/cache/request_cache_core.hpp"
-#include "actors/runtime/shared_answers.hpp"
+#include "actors/rpc/results/shared_answers.hpp"
 #include "actors/wan_federator/requests.hpp"
 
 namespace troupe::actors::cache {

@@ -2,9 +2,9 @@
 
 #include <algorithm>
 
+#include "actors/rpc/query_ticket.hpp"
+#include "actors/rpc/query_time.hpp"
 #include "actors/runtime/backoff.hpp"
-#include "actors/runtime/query_ticket.hpp"
-#include "actors/runtime/query_time.hpp"
 #include "messages/ensure.hpp"
 #include "messages/limit_reached.hpp"
 

@@ -25,8 +25,8 @@
 #include <variant>
 #include <vector>
 
-#include "actors/runtime/freshness.hpp"
-#include "actors/runtime/hold_timeout.hpp"
+#include "actors/rpc/freshness.hpp"
+#include "actors/rpc/hold_timeout.hpp"
 #include "messages/ids.hpp"
 #include "messages/limits.hpp"
 #include "messages/limits/cache.hpp"

@@ -2,7 +2,7 @@
 
 #include <google/protobuf/message.h>
 
-#include "actors/runtime/canonical_bytes.hpp"
+#include "actors/rpc/results/canonical_bytes.hpp"
 
 namespace troupe::actors::cache {
 

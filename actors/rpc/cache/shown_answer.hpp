@@ -12,8 +12,8 @@
 #include "actors/blocking_query/visible.hpp"
 #include "actors/catalog/requests.hpp"
 #include "actors/rpc/cache/request_cache_core.hpp"
-#include "actors/runtime/encoded_answer.hpp"
-#include "actors/runtime/received_list.hpp"
+#include "actors/rpc/results/encoded_answer.hpp"
+#include "actors/rpc/results/received_list.hpp"
 
 namespace troupe::actors::cache {
 

@@ -1,8 +1,8 @@
 #include "actors/rpc/consul/unrouted.hpp"
 
+#include "actors/cluster_view/seen_state.hpp"
 #include "actors/rpc/consul/exchange.hpp"
 #include "actors/rpc/consul/transfers.hpp"
-#include "actors/runtime/seen_state.hpp"
 #include "storage/consul_snapshot/verify.hpp"
 
 namespace troupe::actors::consul {

@@ -2,14 +2,14 @@
 
 #include <caf/sec.hpp>
 
+#include "actors/cluster_view/seen_state.hpp"
+#include "actors/rpc/query_ticket.hpp"
 #include "actors/rpc/router/router_actor.hpp"
 #include "actors/rpc/router/server_fault.hpp"
 #include "actors/runtime/cancelled.hpp"
 #include "actors/runtime/errors.hpp"
 #include "actors/runtime/isolation.hpp"
-#include "actors/runtime/outcome_tracker.hpp"
-#include "actors/runtime/query_ticket.hpp"
-#include "actors/runtime/seen_state.hpp"
+#include "actors/telemetry/outcome_tracker.hpp"
 #include "messages/error_reason.hpp"
 #include "messages/failure_text.hpp"
 #include "messages/limit_reached.hpp"

@@ -15,11 +15,11 @@
 #include <caf/response_promise.hpp>
 
 #include "actors/rpc/interface.hpp"
+#include "actors/rpc/patience.hpp"
 #include "actors/rpc/request_type.hpp"
 #include "actors/rpc/router/held_lists.hpp"
 #include "actors/rpc/router/next_server.hpp"
 #include "actors/rpc/router/retry_schedule.hpp"
-#include "actors/runtime/patience.hpp"
 
 namespace troupe::actors::router {
 
@@ -112,7 +112,7 @@ class forwarded_request : public std::enable_shared_from_this<forwarded_request>
   std::vector<std::string> tried_;
   messages::failure last_;
   std::optional<messages::failure> refusal_;  // says more than that another server is down
-  std::uint32_t epoch_ = 0;                   // see actors/runtime/history
+  std::uint32_t epoch_ = 0;                   // see actors/cluster_view/history
   std::string datacenter_;
   // Of a blocking query: the history that its index belongs to; 0: unknown. After a failure it is
   // first sent without waiting, as a probe, since the servers may have been replaced.

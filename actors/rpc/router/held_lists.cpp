@@ -3,11 +3,11 @@
 #include <utility>
 
 #include "actors/rpc/cache/request_key.hpp"
-#include "actors/runtime/encoded_answer.hpp"
+#include "actors/rpc/results/encoded_answer.hpp"
+#include "actors/rpc/results/received_list.hpp"
 #include "actors/runtime/io_thread.hpp"
 #include "actors/runtime/isolation.hpp"
 #include "actors/runtime/protobuf_messages.hpp"
-#include "actors/runtime/received_list.hpp"
 #include "messages/catalog/catalog.pb.h"
 #include "messages/limits/queries.hpp"
 

@@ -2,8 +2,8 @@
 
 #include <utility>
 
+#include "actors/cluster_view/leadership_lost.hpp"
 #include "actors/rpc/router/router_actor.hpp"
-#include "actors/runtime/leadership_lost.hpp"
 #include "messages/cluster/link.pb.h"
 #include "messages/cluster/raft.pb.h"
 #include "messages/limits/rpc.hpp"

@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <utility>
 
-#include "actors/runtime/seen_state.hpp"
+#include "actors/cluster_view/seen_state.hpp"
 
 namespace troupe::actors::router {
 

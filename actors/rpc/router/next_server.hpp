@@ -8,9 +8,9 @@
 #include <string>
 #include <vector>
 
+#include "actors/cluster_view/leadership.hpp"
 #include "actors/rpc/router/other_servers.hpp"
 #include "actors/rpc/router/server_choice.hpp"
-#include "actors/runtime/leadership.hpp"
 #include "messages/result.hpp"
 
 namespace troupe::actors::router {

@@ -3,13 +3,13 @@
 #include <array>
 #include <utility>
 
+#include "actors/cluster_view/seen_state.hpp"
+#include "actors/rpc/request_limits.hpp"
 #include "actors/rpc/router/router_actor.hpp"
-#include "actors/runtime/conditions.hpp"
 #include "actors/runtime/errors.hpp"
 #include "actors/runtime/isolated_request.hpp"
 #include "actors/runtime/outside.hpp"
-#include "actors/runtime/request_limits.hpp"
-#include "actors/runtime/seen_state.hpp"
+#include "actors/telemetry/conditions.hpp"
 #include "messages/error_reason.hpp"
 #include "messages/limit_reached.hpp"
 

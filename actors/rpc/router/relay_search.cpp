@@ -1,7 +1,7 @@
 #include "actors/rpc/router/relay_search.hpp"
 
+#include "actors/cluster_view/seen_state.hpp"
 #include "actors/rpc/router/router_actor.hpp"
-#include "actors/runtime/seen_state.hpp"
 #include "messages/cluster/raft.pb.h"
 #include "messages/limits/freshness.hpp"
 

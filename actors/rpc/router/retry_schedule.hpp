@@ -9,7 +9,7 @@
 #include <cstdint>
 #include <optional>
 
-#include "actors/runtime/query_time.hpp"
+#include "actors/rpc/query_time.hpp"
 #include "messages/common.pb.h"
 #include "messages/limits.hpp"
 

@@ -10,7 +10,11 @@
 #include <utility>
 #include <vector>
 
+#include "actors/cluster_view/leadership.hpp"
+#include "actors/cluster_view/seen_state.hpp"
 #include "actors/raft_peer/interface.hpp"
+#include "actors/rpc/hold_timeout.hpp"
+#include "actors/rpc/rate_limit.hpp"
 #include "actors/rpc/router/forwarded_request.hpp"
 #include "actors/rpc/router/handler_table.hpp"
 #include "actors/rpc/router/leader_watch.hpp"
@@ -21,11 +25,7 @@
 #include "actors/rpc/router/server_search.hpp"
 #include "actors/rpc/router/settling.hpp"
 #include "actors/rpc/router/token_resolution.hpp"
-#include "actors/runtime/hold_timeout.hpp"
-#include "actors/runtime/leadership.hpp"
-#include "actors/runtime/rate_limit.hpp"
 #include "actors/runtime/relay_actor.hpp"
-#include "actors/runtime/seen_state.hpp"
 #include "messages/cluster/replication.pb.h"
 #include "messages/limits.hpp"
 

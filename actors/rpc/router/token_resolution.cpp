@@ -5,9 +5,9 @@
 #include <utility>
 
 #include "actors/acl/requests.hpp"
+#include "actors/cluster_view/seen_state.hpp"
 #include "actors/rpc/router/router_actor.hpp"
 #include "actors/runtime/errors.hpp"
-#include "actors/runtime/seen_state.hpp"
 #include "messages/acl/built_in.hpp"
 #include "messages/limits/acl.hpp"
 

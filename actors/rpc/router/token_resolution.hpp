@@ -11,7 +11,7 @@
 #include <optional>
 #include <string>
 
-#include "actors/runtime/primary_tokens.hpp"
+#include "actors/authorization/primary_tokens.hpp"
 #include "messages/result.hpp"
 
 namespace troupe::actors::router {

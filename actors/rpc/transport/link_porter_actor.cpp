@@ -9,6 +9,8 @@
 #include <caf/error.hpp>
 #include <caf/sec.hpp>
 
+#include "actors/cluster_view/leadership.hpp"
+#include "actors/rpc/query_ticket.hpp"
 #include "actors/rpc/request_type.hpp"
 #include "actors/rpc/transport/failures.hpp"
 #include "actors/rpc/transport/link_failure.hpp"
@@ -17,8 +19,6 @@
 #include "actors/runtime/cancelled.hpp"
 #include "actors/runtime/errors.hpp"
 #include "actors/runtime/isolation.hpp"
-#include "actors/runtime/leadership.hpp"
-#include "actors/runtime/query_ticket.hpp"
 #include "messages/ca/enrollment.pb.h"
 #include "messages/limit_reached.hpp"
 #include "messages/limits/rpc.hpp"

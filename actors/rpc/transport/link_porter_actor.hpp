@@ -17,11 +17,11 @@
 
 #include <caf/message.hpp>
 
+#include "actors/rpc/admission/admission_queue.hpp"
+#include "actors/rpc/request_limits.hpp"
 #include "actors/rpc/transport/peer_link_actor.hpp"
 #include "actors/rpc/transport/response_backlog.hpp"
-#include "actors/runtime/admission/admission_queue.hpp"
 #include "actors/runtime/outside.hpp"
-#include "actors/runtime/request_limits.hpp"
 #include "actors/telemetry/metrics.hpp"
 
 namespace troupe::actors::link {

@@ -6,8 +6,8 @@
 #include <caf/make_message.hpp>
 
 #include "actors/raft_peer/interface.hpp"
+#include "actors/rpc/patience.hpp"
 #include "actors/rpc/request_type.hpp"
-#include "actors/runtime/patience.hpp"
 #include "actors/runtime/signatures.hpp"
 #include "messages/cluster/link.pb.h"
 

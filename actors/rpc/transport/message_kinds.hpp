@@ -13,8 +13,8 @@
 #include <caf/message.hpp>
 #include <google/protobuf/message_lite.h>
 
+#include "actors/authorization/node_certificate.hpp"
 #include "actors/rpc/transport/link_core.hpp"
-#include "actors/runtime/node_certificate.hpp"
 #include "messages/cluster/link.pb.h"
 #include "messages/common.pb.h"
 

@@ -8,6 +8,7 @@
 #include <caf/event_based_actor.hpp>
 #include <caf/make_message.hpp>
 
+#include "actors/rpc/admission/admission_queue.hpp"
 #include "actors/rpc/transport/consul_peers.hpp"
 #include "actors/rpc/transport/failures.hpp"
 #include "actors/rpc/transport/link_failure.hpp"
@@ -15,7 +16,6 @@
 #include "actors/rpc/transport/peer_standing.hpp"
 #include "actors/rpc/transport/raft_front.hpp"
 #include "actors/rpc/transport/request_class.hpp"
-#include "actors/runtime/admission/admission_queue.hpp"
 #include "actors/runtime/cancelled.hpp"
 #include "actors/runtime/errors.hpp"
 #include "actors/runtime/isolation.hpp"

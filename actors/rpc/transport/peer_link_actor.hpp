@@ -15,6 +15,9 @@
 #include <caf/message.hpp>
 #include <caf/response_promise.hpp>
 
+#include "actors/authorization/node_certificate.hpp"
+#include "actors/cluster_view/node_directory.hpp"
+#include "actors/cluster_view/seen_state.hpp"
 #include "actors/rpc/transport/frame_channel.hpp"
 #include "actors/rpc/transport/handshake.hpp"
 #include "actors/rpc/transport/link_core.hpp"
@@ -24,10 +27,7 @@
 #include "actors/rpc/transport/request_window.hpp"
 #include "actors/rpc/transport/server_connection.hpp"
 #include "actors/rpc/transport/stalled_connection.hpp"
-#include "actors/runtime/node_certificate.hpp"
-#include "actors/runtime/node_directory.hpp"
 #include "actors/runtime/relay_actor.hpp"
-#include "actors/runtime/seen_state.hpp"
 #include "messages/cluster/history.hpp"
 #include "messages/cluster/link.pb.h"
 #include "messages/limits.hpp"

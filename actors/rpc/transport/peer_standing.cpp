@@ -4,8 +4,8 @@
 
 #include <fmt/core.h>
 
-#include "actors/runtime/conditions.hpp"
-#include "actors/runtime/seen_state.hpp"
+#include "actors/cluster_view/seen_state.hpp"
+#include "actors/telemetry/conditions.hpp"
 #include "messages/cluster/monitor.pb.h"
 #include "messages/command.pb.h"
 #include "messages/error_reason.hpp"

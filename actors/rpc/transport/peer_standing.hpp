@@ -3,8 +3,8 @@
 
 #include <string>
 
+#include "actors/cluster_view/leadership.hpp"
 #include "actors/rpc/request_type.hpp"
-#include "actors/runtime/leadership.hpp"
 #include "messages/cluster/link.pb.h"
 #include "messages/cluster/raft.pb.h"
 

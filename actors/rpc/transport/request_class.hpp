@@ -3,8 +3,8 @@
 
 #include <caf/message.hpp>
 
+#include "actors/rpc/admission/admission_core.hpp"
 #include "actors/rpc/transport/message_kinds.hpp"
-#include "actors/runtime/admission/admission_core.hpp"
 
 namespace troupe::actors::link {
 

@@ -14,8 +14,8 @@
 #include <utility>
 #include <vector>
 
+#include "actors/rpc/admission/wait_limit.hpp"
 #include "actors/rpc/transport/link_core.hpp"
-#include "actors/runtime/admission/wait_limit.hpp"
 #include "messages/ids.hpp"
 #include "messages/limits/rpc.hpp"
 

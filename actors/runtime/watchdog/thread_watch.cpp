@@ -14,7 +14,7 @@
 #include <pthread.h>
 #include <unistd.h>
 
-#include "actors/runtime/crash/thread_stacks.hpp"
+#include "actors/system/crash/thread_stacks.hpp"
 #include "actors/telemetry/log.hpp"
 #include "actors/telemetry/metrics.hpp"
 

@@ -12,7 +12,7 @@
 #include <sys/time.h>
 #include <ucontext.h>
 
-#include "actors/runtime/crash/stack.hpp"
+#include "actors/system/crash/stack.hpp"
 #include "actors/telemetry/profiles/process_facts.hpp"
 
 namespace troupe::actors::profiles {

@@ -8,8 +8,8 @@
 
 #include <fmt/format.h>
 
-#include "actors/runtime/crash/thread_stacks.hpp"
-#include "actors/runtime/process_memory.hpp"
+#include "actors/system/crash/thread_stacks.hpp"
+#include "actors/system/process_memory.hpp"
 
 namespace troupe::actors::profiles {
 

@@ -7,7 +7,7 @@
 
 #include <fmt/core.h>
 
-#include "actors/runtime/text_file.hpp"
+#include "actors/system/text_file.hpp"
 #include "messages/go_compat/go_duration.hpp"
 #include "messages/hcl/config_text.hpp"
 #include "messages/limits/config.hpp"

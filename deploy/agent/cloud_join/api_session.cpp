@@ -11,10 +11,10 @@
 #include "actors/cluster/snapshots/s3_signature.hpp"
 #include "actors/net/http_client/curl_transport.hpp"
 #include "actors/net/http_client/retries.hpp"
-#include "actors/runtime/http_text.hpp"
 #include "actors/runtime/outside.hpp"
-#include "actors/runtime/target_url.hpp"
-#include "actors/runtime/text_file.hpp"
+#include "actors/system/http_text.hpp"
+#include "actors/system/target_url.hpp"
+#include "actors/system/text_file.hpp"
 #include "actors/telemetry/log.hpp"
 #include "messages/error_reason.hpp"
 

@@ -8,9 +8,9 @@
 
 #include "actors/cluster/snapshots/aws_credential_cache.hpp"
 #include "actors/cluster/snapshots/s3_signature.hpp"
-#include "actors/runtime/http_text.hpp"
 #include "actors/runtime/outside.hpp"
-#include "actors/runtime/target_url.hpp"
+#include "actors/system/http_text.hpp"
+#include "actors/system/target_url.hpp"
 #include "deploy/agent/cloud_join/providers.hpp"
 #include "messages/json/json_writer.hpp"
 #include "storage/archive/digest.hpp"

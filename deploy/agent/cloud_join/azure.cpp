@@ -3,8 +3,8 @@
 
 #include <fmt/core.h>
 
-#include "actors/runtime/http_text.hpp"
-#include "actors/runtime/target_url.hpp"
+#include "actors/system/http_text.hpp"
+#include "actors/system/target_url.hpp"
 #include "deploy/agent/cloud_join/providers.hpp"
 
 namespace troupe::agent::cloud_join {

@@ -7,7 +7,7 @@
 #include <fmt/format.h>
 #include <re2/re2.h>
 
-#include "actors/runtime/target_url.hpp"
+#include "actors/system/target_url.hpp"
 #include "deploy/agent/config/agent_addresses.hpp"
 #include "messages/filter/go_text.hpp"
 #include "messages/go_compat/go_quote.hpp"

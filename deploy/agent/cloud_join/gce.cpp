@@ -10,8 +10,8 @@
 #include <openssl/evp.h>
 
 #include "actors/net/pem_files.hpp"
-#include "actors/runtime/http_text.hpp"
 #include "actors/runtime/outside.hpp"
+#include "actors/system/http_text.hpp"
 #include "deploy/agent/cloud_join/providers.hpp"
 #include "messages/go_compat/go_quote.hpp"
 #include "messages/json/json_writer.hpp"

@@ -5,7 +5,7 @@
 #include <memory>
 #include <utility>
 
-#include "actors/runtime/http_text.hpp"
+#include "actors/system/http_text.hpp"
 #include "deploy/agent/cloud_join/kubeconfig.hpp"
 #include "deploy/agent/cloud_join/providers.hpp"
 #include "messages/network/host_port.hpp"

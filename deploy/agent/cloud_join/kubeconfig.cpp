@@ -12,8 +12,8 @@
 #include <unistd.h>
 
 #include "actors/net/tls_context.hpp"
-#include "actors/runtime/http_text.hpp"
-#include "actors/runtime/text_file.hpp"
+#include "actors/system/http_text.hpp"
+#include "actors/system/text_file.hpp"
 #include "messages/go_compat/go_quote.hpp"
 #include "messages/go_compat/go_time.hpp"
 #include "messages/json/json_writer.hpp"

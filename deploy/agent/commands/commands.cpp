@@ -9,9 +9,9 @@
 #include <google/protobuf/stubs/logging.h>
 #include <spdlog/spdlog.h>
 
-#include "actors/runtime/crash/crash_handler.hpp"
-#include "actors/runtime/open_files.hpp"
-#include "actors/runtime/reload_signal.hpp"
+#include "actors/system/crash/crash_handler.hpp"
+#include "actors/system/open_files.hpp"
+#include "actors/system/reload_signal.hpp"
 #include "actors/telemetry/log.hpp"
 #include "deploy/agent/config/agent_config.hpp"
 #include "deploy/agent/config/agent_flags.hpp"

@@ -13,7 +13,7 @@
 #include <unistd.h>
 
 #include "actors/runtime/outside.hpp"
-#include "actors/runtime/text_file.hpp"
+#include "actors/system/text_file.hpp"
 #include "deploy/agent/commands/stopped_server.hpp"
 #include "deploy/agent/enrollment/credential_files.hpp"
 #include "deploy/agent/node/peers_file.hpp"

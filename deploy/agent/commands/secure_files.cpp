@@ -9,7 +9,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "actors/runtime/text_file.hpp"
+#include "actors/system/text_file.hpp"
 #include "deploy/agent/config/agent_config.hpp"
 #include "deploy/agent/enrollment/bootstrap_marker.hpp"
 #include "gateway/cli/owner_file.hpp"

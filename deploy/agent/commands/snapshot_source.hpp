@@ -5,7 +5,7 @@
 #include <optional>
 #include <string>
 
-#include "actors/runtime/nameless_file.hpp"
+#include "actors/system/nameless_file.hpp"
 #include "gateway/cli/api_client.hpp"
 #include "gateway/cli/command.hpp"
 #include "storage/consul_snapshot/convert.hpp"

@@ -8,7 +8,7 @@
 
 #include <unistd.h>
 
-#include "actors/runtime/read_secret.hpp"
+#include "actors/system/read_secret.hpp"
 #include "deploy/agent/config/agent_config_steps.hpp"
 #include "deploy/agent/config/agent_effects.hpp"
 #include "deploy/agent/config/agent_files.hpp"

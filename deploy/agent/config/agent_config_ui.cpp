@@ -1,7 +1,7 @@
 #include "deploy/agent/config/agent_config_ui.hpp"
 
-#include "actors/runtime/http_text.hpp"
-#include "actors/runtime/target_url.hpp"
+#include "actors/system/http_text.hpp"
+#include "actors/system/target_url.hpp"
 
 namespace troupe::agent {
 

@@ -8,7 +8,7 @@
 
 #include <re2/re2.h>
 
-#include "actors/runtime/text_file.hpp"
+#include "actors/system/text_file.hpp"
 #include "deploy/agent/enrollment/credential_files.hpp"
 #include "messages/auth/selectors.hpp"
 #include "messages/ca/enrollment.pb.h"

@@ -12,7 +12,7 @@
 #include <fmt/ranges.h>
 #include <sys/stat.h>
 
-#include "actors/runtime/text_file.hpp"
+#include "actors/system/text_file.hpp"
 #include "deploy/agent/node/preflight.hpp"
 #include "messages/hcl/config_text.hpp"
 #include "messages/hcl/field_names.hpp"

@@ -5,7 +5,7 @@
 #include <string_view>
 #include <utility>
 
-#include "actors/runtime/target_url.hpp"
+#include "actors/system/target_url.hpp"
 #include "deploy/agent/cloud_join/cloud_entry.hpp"
 #include "deploy/agent/config/agent_addresses.hpp"
 #include "deploy/agent/config/agent_config_ui.hpp"

@@ -2,7 +2,7 @@
 
 #include <system_error>
 
-#include "actors/runtime/failed_sync.hpp"
+#include "actors/system/failed_sync.hpp"
 #include "storage/data_dir/data_directory.hpp"
 
 namespace troupe::agent {

@@ -6,7 +6,7 @@
 #include <system_error>
 #include <utility>
 
-#include "actors/runtime/target_url.hpp"
+#include "actors/system/target_url.hpp"
 #include "actors/telemetry/log.hpp"
 #include "deploy/agent/cloud_join/cloud_entry.hpp"
 #include "deploy/agent/config/agent_addresses.hpp"

@@ -12,16 +12,16 @@
 #include <fcntl.h>
 #include <fmt/ranges.h>
 
-#include "actors/ca/node_csr.hpp"
+#include "actors/authorization/node_certificate.hpp"
+#include "actors/authorization/own_request.hpp"
 #include "actors/gossip_member/serf/key_operations.hpp"
 #include "actors/gossip_member/wire/keyring.hpp"
+#include "actors/mesh/ca/node_csr.hpp"
 #include "actors/net/tls_stream.hpp"
 #include "actors/runtime/backoff.hpp"
-#include "actors/runtime/failed_sync.hpp"
-#include "actors/runtime/node_certificate.hpp"
 #include "actors/runtime/outside.hpp"
-#include "actors/runtime/own_request.hpp"
-#include "actors/runtime/text_file.hpp"
+#include "actors/system/failed_sync.hpp"
+#include "actors/system/text_file.hpp"
 #include "actors/telemetry/log.hpp"
 #include "deploy/agent/config/agent_addresses.hpp"
 #include "deploy/agent/config/setting_loader.hpp"

@@ -5,10 +5,10 @@
 #include <string>
 #include <system_error>
 
-#include "actors/ca/enrollment.hpp"
-#include "actors/runtime/failed_sync.hpp"
+#include "actors/mesh/ca/enrollment.hpp"
 #include "actors/runtime/outside.hpp"
-#include "actors/runtime/text_file.hpp"
+#include "actors/system/failed_sync.hpp"
+#include "actors/system/text_file.hpp"
 #include "actors/telemetry/log.hpp"
 #include "deploy/agent/enrollment/credential_files.hpp"
 #include "deploy/agent/enrollment/enrollment.hpp"

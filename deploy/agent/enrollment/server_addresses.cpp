@@ -3,8 +3,8 @@
 #include <algorithm>
 #include <sstream>
 
-#include "actors/runtime/target_url.hpp"
-#include "actors/runtime/text_file.hpp"
+#include "actors/system/target_url.hpp"
+#include "actors/system/text_file.hpp"
 
 namespace troupe::agent {
 

@@ -7,7 +7,7 @@
 #include <caf/event_based_actor.hpp>
 
 #include "actors/runtime/exceptions.hpp"
-#include "actors/runtime/failed_sync.hpp"
+#include "actors/system/failed_sync.hpp"
 #include "actors/telemetry/log.hpp"
 #include "messages/cluster/server_tags.hpp"
 #include "messages/network/host_port.hpp"

@@ -10,7 +10,7 @@
 
 #include "actors/rpc/consul/transfers.hpp"
 #include "actors/rpc/transport/enrolling.hpp"
-#include "actors/runtime/target_url.hpp"
+#include "actors/system/target_url.hpp"
 #include "deploy/agent/cloud_join/cloud_entry.hpp"
 #include "deploy/agent/cloud_join/discovery.hpp"
 #include "deploy/agent/config/agent_addresses.hpp"

@@ -8,8 +8,8 @@
 
 #include "actors/net/http_client/retries.hpp"
 #include "actors/runtime/backoff.hpp"
-#include "actors/runtime/http_text.hpp"
 #include "actors/runtime/outside.hpp"
+#include "actors/system/http_text.hpp"
 #include "actors/telemetry/log.hpp"
 #include "deploy/agent/kubernetes_sync/objects.hpp"
 #include "deploy/agent/kubernetes_sync/sync_status.hpp"

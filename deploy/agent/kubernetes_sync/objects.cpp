@@ -8,7 +8,7 @@
 #include <fmt/core.h>
 
 #include "actors/agent/registry/service_validation.hpp"
-#include "actors/runtime/http_text.hpp"
+#include "actors/system/http_text.hpp"
 #include "gateway/cli/json_text.hpp"
 #include "messages/go_compat/go_flags.hpp"
 #include "messages/limits/catalog.hpp"

@@ -1,8 +1,8 @@
 // The flags and startup of `troupe sync kubernetes`.
 #include <csignal>
 
-#include "actors/mesh_proxy/settings_core.hpp"
-#include "actors/runtime/crash/crash_handler.hpp"
+#include "actors/mesh/mesh_proxy/settings_core.hpp"
+#include "actors/system/crash/crash_handler.hpp"
 #include "actors/telemetry/log_watch.hpp"
 #include "deploy/agent/commands/commands.hpp"
 #include "deploy/agent/kubernetes_sync/sync_loop.hpp"

@@ -5,7 +5,7 @@
 #include <boost/asio/executor_work_guard.hpp>
 #include <boost/asio/io_context.hpp>
 
-#include "actors/mesh_proxy/status_server.hpp"
+#include "actors/mesh/mesh_proxy/status_server.hpp"
 #include "actors/runtime/joined_thread.hpp"
 #include "actors/runtime/outside.hpp"
 

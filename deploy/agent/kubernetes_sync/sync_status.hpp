@@ -6,7 +6,7 @@
 #include <memory>
 #include <string>
 
-#include "actors/mesh_proxy/socket_address.hpp"
+#include "actors/mesh/mesh_proxy/socket_address.hpp"
 #include "actors/runtime/latest.hpp"
 #include "actors/telemetry/metrics.hpp"
 

@@ -6,9 +6,9 @@
 #include <utility>
 #include <vector>
 
-#include "actors/runtime/conditions.hpp"
 #include "actors/runtime/line_writer.hpp"
 #include "actors/runtime/outside.hpp"
+#include "actors/telemetry/conditions.hpp"
 #include "actors/telemetry/log.hpp"
 #include "actors/telemetry/log_limit.hpp"
 #include "actors/telemetry/metrics.hpp"

@@ -9,9 +9,9 @@
 
 #include "actors/agent/registry/consul_files.hpp"
 #include "actors/agent/registry/service_validation.hpp"
+#include "actors/authorization/own_request.hpp"
 #include "actors/health_prober/check_validation.hpp"
-#include "actors/runtime/own_request.hpp"
-#include "actors/runtime/text_file.hpp"
+#include "actors/system/text_file.hpp"
 #include "deploy/agent/migrate/findings.hpp"
 #include "deploy/agent/migrate/server_probe.hpp"
 #include "deploy/agent/node/configured_tokens.hpp"

@@ -12,8 +12,8 @@
 
 #include "actors/cluster/snapshots/snapshot_folder.hpp"
 #include "actors/rpc/transport/connect_from.hpp"
-#include "actors/runtime/nameless_file.hpp"
 #include "actors/runtime/outside.hpp"
+#include "actors/system/nameless_file.hpp"
 #include "deploy/agent/commands/commands.hpp"
 #include "deploy/agent/commands/snapshot_source.hpp"
 #include "deploy/agent/migrate/fence_core.hpp"

@@ -9,9 +9,9 @@
 #include <system_error>
 #include <utility>
 
-#include "actors/runtime/failed_sync.hpp"
 #include "actors/runtime/line_writer.hpp"
-#include "actors/runtime/text_file.hpp"
+#include "actors/system/failed_sync.hpp"
+#include "actors/system/text_file.hpp"
 #include "actors/telemetry/log.hpp"
 #include "messages/json/json_codec.hpp"
 #include "storage/data_dir/data_directory.hpp"

@@ -6,8 +6,8 @@
 #include <caf/atom.hpp>
 #include <caf/event_based_actor.hpp>
 
+#include "actors/authorization/own_request.hpp"
 #include "actors/runtime/exceptions.hpp"
-#include "actors/runtime/own_request.hpp"
 #include "actors/telemetry/log.hpp"
 #include "deploy/agent/config/agent_files.hpp"
 

@@ -1,7 +1,7 @@
 // Loads `acl.tokens.*` into the agent's token store, at the start and on a reload.
 #pragma once
 
-#include "actors/runtime/agent_tokens.hpp"
+#include "actors/authorization/agent_tokens.hpp"
 #include "deploy/agent/config/agent_config.hpp"
 
 namespace troupe::agent {

@@ -7,9 +7,9 @@
 #include <fmt/format.h>
 
 #include "actors/rpc/transport/greeting.hpp"
-#include "actors/runtime/failed_sync.hpp"
 #include "actors/runtime/fatal.hpp"
 #include "actors/runtime/outside.hpp"
+#include "actors/system/failed_sync.hpp"
 #include "actors/telemetry/log.hpp"
 #include "messages/network/host_port.hpp"
 #include "storage/data_dir/quorum_recovery.hpp"

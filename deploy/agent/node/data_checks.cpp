@@ -9,7 +9,7 @@
 
 #include "actors/acl/kept_tokens.hpp"
 #include "actors/agent/registry/consul_files.hpp"
-#include "actors/runtime/text_file.hpp"
+#include "actors/system/text_file.hpp"
 #include "deploy/agent/node/gossip_pools.hpp"
 #include "deploy/agent/node/node_identity.hpp"
 #include "storage/data_dir/data_directory.hpp"

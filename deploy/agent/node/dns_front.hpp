@@ -8,10 +8,10 @@
 
 #include <caf/actor_system.hpp>
 
+#include "actors/authorization/agent_tokens.hpp"
+#include "actors/authorization/authorize.hpp"
 #include "actors/net/tls_stream.hpp"
 #include "actors/rpc/cache/interface.hpp"
-#include "actors/runtime/agent_tokens.hpp"
-#include "actors/runtime/authorize.hpp"
 #include "actors/runtime/io_thread.hpp"
 #include "deploy/agent/config/agent_config.hpp"
 #include "messages/result.hpp"

@@ -11,7 +11,7 @@
 #include "actors/gossip_member/serf/key_operations.hpp"
 #include "actors/runtime/errors.hpp"
 #include "actors/runtime/outside.hpp"
-#include "actors/runtime/text_file.hpp"
+#include "actors/system/text_file.hpp"
 #include "actors/telemetry/log.hpp"
 #include "deploy/agent/node/join_actor.hpp"
 #include "deploy/agent/node/node_identity.hpp"

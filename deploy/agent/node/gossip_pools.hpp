@@ -11,10 +11,10 @@
 
 #include <caf/actor_system.hpp>
 
+#include "actors/cluster_view/pool_identity.hpp"
 #include "actors/gossip_member/interface.hpp"
 #include "actors/runtime/io_thread.hpp"
 #include "actors/runtime/latest.hpp"
-#include "actors/runtime/pool_identity.hpp"
 #include "deploy/agent/config/agent_config.hpp"
 #include "messages/result.hpp"
 

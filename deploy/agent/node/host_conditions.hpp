@@ -3,7 +3,7 @@
 
 #include <filesystem>
 
-#include "actors/runtime/conditions.hpp"
+#include "actors/telemetry/conditions.hpp"
 
 namespace troupe::agent {
 

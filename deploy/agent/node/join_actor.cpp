@@ -11,12 +11,12 @@
 #include <caf/send.hpp>
 #include <fmt/format.h>
 
+#include "actors/authorization/own_request.hpp"
 #include "actors/cluster/servers/server_presence.hpp"
 #include "actors/cluster/servers/server_rejoin.hpp"
 #include "actors/runtime/errors.hpp"
 #include "actors/runtime/exceptions.hpp"
 #include "actors/runtime/outside.hpp"
-#include "actors/runtime/own_request.hpp"
 #include "actors/telemetry/log.hpp"
 #include "deploy/agent/cloud_join/cloud_entry.hpp"
 #include "deploy/agent/cloud_join/discovery.hpp"

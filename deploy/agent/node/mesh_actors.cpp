@@ -5,9 +5,9 @@
 
 #include <caf/send.hpp>
 
-#include "actors/mesh_proxy/host/host_directory.hpp"
-#include "actors/mesh_proxy/host/hosted_sidecars_actor.hpp"
-#include "actors/proxy_config/proxy_configs_actor.hpp"
+#include "actors/mesh/mesh_proxy/host/host_directory.hpp"
+#include "actors/mesh/mesh_proxy/host/hosted_sidecars_actor.hpp"
+#include "actors/mesh/proxy_config/proxy_configs_actor.hpp"
 #include "actors/runtime/outside.hpp"
 #include "actors/telemetry/log.hpp"
 #include "deploy/agent/node/node_parts.hpp"

@@ -6,7 +6,7 @@
 
 #include <caf/actor.hpp>
 
-#include "actors/mesh_proxy/host/hosting_status.hpp"
+#include "actors/mesh/mesh_proxy/host/hosting_status.hpp"
 #include "actors/runtime/io_thread.hpp"
 #include "actors/runtime/latest.hpp"
 

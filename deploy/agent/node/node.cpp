@@ -7,11 +7,11 @@
 #include <caf/event_based_actor.hpp>
 #include <caf/send.hpp>
 
-#include "actors/runtime/cache_budget.hpp"
+#include "actors/authorization/own_request.hpp"
+#include "actors/rpc/hold_timeout.hpp"
+#include "actors/rpc/results/cache_budget.hpp"
 #include "actors/runtime/errors.hpp"
 #include "actors/runtime/exceptions.hpp"
-#include "actors/runtime/hold_timeout.hpp"
-#include "actors/runtime/own_request.hpp"
 #include "actors/telemetry/log.hpp"
 #include "deploy/agent/logging/log_lines.hpp"
 #include "deploy/agent/node/node_identity.hpp"

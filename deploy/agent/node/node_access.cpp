@@ -9,7 +9,7 @@
 #include "actors/acl/told_access.hpp"
 #include "actors/net/http_client/outside_client.hpp"
 #include "actors/runtime/outside.hpp"
-#include "actors/runtime/text_file.hpp"
+#include "actors/system/text_file.hpp"
 #include "deploy/agent/node/client_access.hpp"
 #include "deploy/agent/node/node_parts.hpp"
 #include "messages/text/ascii.hpp"

@@ -3,14 +3,14 @@
 #include <caf/event_based_actor.hpp>
 
 #include "actors/acl/requests.hpp"
+#include "actors/authorization/own_request.hpp"
 #include "actors/problems/agent_reports.hpp"
+#include "actors/rpc/knowledge.hpp"
 #include "actors/runtime/backoff.hpp"
 #include "actors/runtime/errors.hpp"
 #include "actors/runtime/exceptions.hpp"
-#include "actors/runtime/failed_sync.hpp"
-#include "actors/runtime/knowledge.hpp"
 #include "actors/runtime/outside.hpp"
-#include "actors/runtime/own_request.hpp"
+#include "actors/system/failed_sync.hpp"
 #include "deploy/agent/enrollment/credential_files.hpp"
 #include "deploy/agent/node/node_parts.hpp"
 #include "messages/acl/built_in.hpp"

@@ -1,5 +1,5 @@
 // Starts the agent's problem monitor.
-#include "actors/ca/enrollment_problems.hpp"
+#include "actors/mesh/ca/enrollment_problems.hpp"
 #include "actors/problems/monitor_actor.hpp"
 #include "actors/runtime/outside.hpp"
 #include "deploy/agent/node/host_conditions.hpp"

@@ -3,19 +3,19 @@
 
 #include <caf/send.hpp>
 
+#include "actors/authorization/own_request.hpp"
 #include "actors/cluster/servers/server_keeper_actor.hpp"
 #include "actors/cluster/servers/server_rejoin.hpp"
+#include "actors/cluster_view/server_facts.hpp"
 #include "actors/external_check/registration.hpp"
 #include "actors/gossip_member/endpoint.hpp"
 #include "actors/lookup/lookup_actor.hpp"
 #include "actors/rpc/consul/channel.hpp"
 #include "actors/rpc/router/router_actor.hpp"
+#include "actors/rpc/signing_limit.hpp"
 #include "actors/rpc/transport/link_directory.hpp"
 #include "actors/rpc/transport/peer_links_actor.hpp"
 #include "actors/runtime/outside.hpp"
-#include "actors/runtime/own_request.hpp"
-#include "actors/runtime/server_facts.hpp"
-#include "actors/runtime/signing_limit.hpp"
 #include "deploy/agent/config/agent_tls.hpp"
 #include "deploy/agent/node/bootstrap_snapshot.hpp"
 #include "deploy/agent/node/node_identity.hpp"

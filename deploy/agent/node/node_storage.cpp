@@ -7,9 +7,9 @@
 #include <fmt/format.h>
 
 #include "actors/rpc/transport/peer_link_actor.hpp"
-#include "actors/runtime/crash/saved_reports.hpp"
 #include "actors/runtime/fatal.hpp"
 #include "actors/runtime/outside.hpp"
+#include "actors/system/crash/saved_reports.hpp"
 #include "actors/telemetry/log.hpp"
 #include "actors/telemetry/metrics.hpp"
 #include "deploy/agent/node/bootstrap_snapshot.hpp"

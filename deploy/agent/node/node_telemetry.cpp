@@ -4,8 +4,8 @@
 
 #include <sys/un.h>
 
-#include "actors/runtime/name_lookup.hpp"
-#include "actors/runtime/target_url.hpp"
+#include "actors/system/name_lookup.hpp"
+#include "actors/system/target_url.hpp"
 #include "actors/telemetry/limit_metrics.hpp"
 #include "actors/telemetry/log.hpp"
 #include "actors/telemetry/statsd_lines.hpp"

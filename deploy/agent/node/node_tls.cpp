@@ -3,7 +3,7 @@
 #include <cstdint>
 #include <utility>
 
-#include "actors/runtime/server_facts.hpp"
+#include "actors/cluster_view/server_facts.hpp"
 #include "actors/telemetry/log.hpp"
 #include "actors/telemetry/log_limit.hpp"
 #include "deploy/agent/config/agent_tls_contexts.hpp"

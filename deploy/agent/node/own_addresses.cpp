@@ -6,7 +6,7 @@
 #include <fmt/core.h>
 #include <sys/socket.h>
 
-#include "actors/mesh_proxy/native_address.hpp"
+#include "actors/mesh/mesh_proxy/native_address.hpp"
 #include "actors/telemetry/log.hpp"
 #include "deploy/agent/config/address_template/local_network.hpp"
 #include "deploy/agent/config/agent_addresses.hpp"

@@ -8,7 +8,7 @@
 #include <vector>
 
 #include "actors/agent/registry/port_claims.hpp"
-#include "actors/runtime/conditions.hpp"
+#include "actors/telemetry/conditions.hpp"
 #include "deploy/agent/config/agent_config.hpp"
 
 namespace troupe::agent {

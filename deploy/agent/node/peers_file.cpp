@@ -13,8 +13,8 @@
 #include <unistd.h>
 
 #include "actors/runtime/outside.hpp"
-#include "actors/runtime/target_url.hpp"
-#include "actors/runtime/text_file.hpp"
+#include "actors/system/target_url.hpp"
+#include "actors/system/text_file.hpp"
 #include "actors/telemetry/log.hpp"
 #include "messages/error_reason.hpp"
 #include "messages/go_compat/go_quote.hpp"

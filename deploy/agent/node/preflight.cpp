@@ -12,7 +12,7 @@
 
 #include "actors/agent/registry/service_validation.hpp"
 #include "actors/runtime/outside.hpp"
-#include "actors/runtime/read_secret.hpp"
+#include "actors/system/read_secret.hpp"
 #include "deploy/agent/config/agent_files.hpp"
 #include "deploy/agent/config/agent_tls_contexts.hpp"
 #include "deploy/agent/enrollment/credential_files.hpp"

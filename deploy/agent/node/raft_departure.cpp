@@ -6,7 +6,7 @@
 #include <fmt/format.h>
 #include <poll.h>
 
-#include "actors/runtime/own_request.hpp"
+#include "actors/authorization/own_request.hpp"
 #include "actors/telemetry/log.hpp"
 #include "messages/limits/shutdown.hpp"
 

@@ -8,11 +8,11 @@
 #include <caf/typed_event_based_actor.hpp>
 #include <fmt/format.h>
 
-#include "actors/runtime/authorize.hpp"
-#include "actors/runtime/conditions.hpp"
+#include "actors/authorization/authorize.hpp"
+#include "actors/authorization/own_request.hpp"
 #include "actors/runtime/errors.hpp"
-#include "actors/runtime/own_request.hpp"
 #include "actors/runtime/spawn_metered.hpp"
+#include "actors/telemetry/conditions.hpp"
 #include "actors/telemetry/log.hpp"
 #include "deploy/agent/config/agent_changes.hpp"
 #include "deploy/agent/config/agent_files.hpp"

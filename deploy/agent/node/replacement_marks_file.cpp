@@ -2,8 +2,8 @@
 
 #include <string>
 
-#include "actors/runtime/failed_sync.hpp"
-#include "actors/runtime/text_file.hpp"
+#include "actors/system/failed_sync.hpp"
+#include "actors/system/text_file.hpp"
 #include "actors/telemetry/log.hpp"
 #include "messages/text/hex.hpp"
 #include "storage/data_dir/checked_file.hpp"

@@ -4,10 +4,10 @@
 #include <sstream>
 #include <utility>
 
-#include "actors/runtime/conditions.hpp"
-#include "actors/runtime/failed_sync.hpp"
-#include "actors/runtime/leadership.hpp"
+#include "actors/cluster_view/leadership.hpp"
 #include "actors/runtime/outside.hpp"
+#include "actors/system/failed_sync.hpp"
+#include "actors/telemetry/conditions.hpp"
 #include "actors/telemetry/log.hpp"
 #include "storage/data_dir/data_directory.hpp"
 

@@ -6,7 +6,7 @@
 #include <map>
 #include <string>
 
-#include "actors/runtime/seen_state.hpp"
+#include "actors/cluster_view/seen_state.hpp"
 #include "messages/result.hpp"
 #include "storage/data_dir/checked_file.hpp"
 

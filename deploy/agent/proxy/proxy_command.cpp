@@ -2,9 +2,9 @@
 
 #include <fmt/format.h>
 
-#include "actors/mesh_proxy/access_log.hpp"
-#include "actors/runtime/crash/crash_handler.hpp"
-#include "actors/runtime/open_files.hpp"
+#include "actors/mesh/mesh_proxy/access_log.hpp"
+#include "actors/system/crash/crash_handler.hpp"
+#include "actors/system/open_files.hpp"
 #include "actors/telemetry/log_watch.hpp"
 #include "deploy/agent/commands/commands.hpp"
 #include "deploy/agent/config/address_template/address_template.hpp"

@@ -2,7 +2,7 @@
 
 #include <fmt/format.h>
 
-#include "actors/mesh_proxy/settings_core.hpp"
+#include "actors/mesh/mesh_proxy/settings_core.hpp"
 #include "gateway/cli/commands/envoy_gateway.hpp"
 #include "gateway/cli/environment.hpp"
 #include "messages/go_compat/go_quote.hpp"

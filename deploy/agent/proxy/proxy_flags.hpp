@@ -6,7 +6,7 @@
 #include <string>
 #include <vector>
 
-#include "actors/mesh_proxy/socket_address.hpp"
+#include "actors/mesh/mesh_proxy/socket_address.hpp"
 #include "gateway/cli/commands/mesh_commands.hpp"
 #include "messages/catalog/catalog.pb.h"
 #include "messages/go_compat/go_flags.hpp"

@@ -9,9 +9,9 @@
 #include <boost/asio/post.hpp>
 #include <boost/asio/steady_timer.hpp>
 
-#include "actors/mesh_proxy/settings_core.hpp"
-#include "actors/mesh_proxy/sidecar.hpp"
-#include "actors/mesh_proxy/status_server.hpp"
+#include "actors/mesh/mesh_proxy/settings_core.hpp"
+#include "actors/mesh/mesh_proxy/sidecar.hpp"
+#include "actors/mesh/mesh_proxy/status_server.hpp"
 #include "actors/runtime/isolation.hpp"
 #include "actors/runtime/joined_thread.hpp"
 #include "actors/runtime/watchdog/thread_watch.hpp"

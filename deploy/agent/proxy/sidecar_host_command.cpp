@@ -3,9 +3,9 @@
 #include <sys/prctl.h>
 #include <sys/stat.h>
 
-#include "actors/mesh_proxy/host/host_process.hpp"
-#include "actors/runtime/crash/crash_handler.hpp"
-#include "actors/runtime/crash/saved_reports.hpp"
+#include "actors/mesh/mesh_proxy/host/host_process.hpp"
+#include "actors/system/crash/crash_handler.hpp"
+#include "actors/system/crash/saved_reports.hpp"
 #include "actors/telemetry/limit_metrics.hpp"
 #include "deploy/agent/commands/commands.hpp"
 #include "gateway/cli/command_context.hpp"

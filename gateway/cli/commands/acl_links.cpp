@@ -4,7 +4,7 @@
 #include <span>
 #include <utility>
 
-#include "actors/runtime/text_file.hpp"
+#include "actors/system/text_file.hpp"
 #include "messages/hcl/parse_options.hpp"
 #include "messages/text/ascii.hpp"
 

@@ -7,7 +7,7 @@
 #include <fmt/format.h>
 #include <re2/re2.h>
 
-#include "actors/runtime/reload_signal.hpp"
+#include "actors/system/reload_signal.hpp"
 #include "gateway/cli/api_client.hpp"
 #include "gateway/cli/command_context.hpp"
 #include "gateway/cli/json_text.hpp"

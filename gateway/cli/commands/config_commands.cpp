@@ -7,7 +7,7 @@
 
 #include <fmt/format.h>
 
-#include "actors/runtime/text_file.hpp"
+#include "actors/system/text_file.hpp"
 #include "gateway/cli/api_client.hpp"
 #include "gateway/cli/command_context.hpp"
 #include "gateway/cli/commands/intention_impact.hpp"

@@ -3,7 +3,7 @@
 #include <map>
 #include <optional>
 
-#include "actors/runtime/text_file.hpp"
+#include "actors/system/text_file.hpp"
 #include "gateway/cli/environment.hpp"
 #include "messages/error_reason.hpp"
 

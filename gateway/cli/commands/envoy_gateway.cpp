@@ -5,7 +5,7 @@
 
 #include <fmt/format.h>
 
-#include "actors/runtime/target_url.hpp"
+#include "actors/system/target_url.hpp"
 #include "gateway/xds/bootstrap/bootstrap_config.hpp"
 #include "messages/go_compat/go_quote.hpp"
 #include "messages/network/host_port.hpp"

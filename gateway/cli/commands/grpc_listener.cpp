@@ -7,7 +7,7 @@
 #include <fmt/format.h>
 
 #include "actors/net/pem_files.hpp"
-#include "actors/runtime/name_lookup.hpp"
+#include "actors/system/name_lookup.hpp"
 #include "gateway/cli/commands/proxy_lookup.hpp"
 #include "gateway/cli/response_check.hpp"
 #include "gateway/xds/bootstrap/bootstrap_config.hpp"

@@ -8,7 +8,7 @@
 #include <fmt/format.h>
 
 #include "actors/runtime/outside.hpp"
-#include "actors/runtime/text_file.hpp"
+#include "actors/system/text_file.hpp"
 #include "gateway/cli/api_client.hpp"
 #include "gateway/cli/command_context.hpp"
 #include "gateway/cli/json_text.hpp"

@@ -4,8 +4,8 @@
 #include <fmt/format.h>
 #include <pwd.h>
 
-#include "actors/runtime/target_url.hpp"
-#include "actors/runtime/text_file.hpp"
+#include "actors/system/target_url.hpp"
+#include "actors/system/text_file.hpp"
 #include "gateway/cli/command_context.hpp"
 #include "gateway/cli/commands/mesh_commands.hpp"
 #include "gateway/cli/commands/packet_filter.hpp"

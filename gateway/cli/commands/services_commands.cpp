@@ -4,8 +4,8 @@
 
 #include <fmt/format.h>
 
-#include "actors/runtime/read_secret.hpp"
-#include "actors/runtime/text_file.hpp"
+#include "actors/system/read_secret.hpp"
+#include "actors/system/text_file.hpp"
 #include "gateway/cli/api_client.hpp"
 #include "gateway/cli/command_context.hpp"
 #include "gateway/cli/json_text.hpp"

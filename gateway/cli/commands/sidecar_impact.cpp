@@ -8,7 +8,7 @@
 #include <boost/json/serialize.hpp>
 #include <fmt/format.h>
 
-#include "actors/runtime/canonical_bytes.hpp"
+#include "actors/rpc/results/canonical_bytes.hpp"
 #include "gateway/cli/commands/intention_text.hpp"
 #include "gateway/cli/json_text.hpp"
 #include "messages/config_entry/entry_text.hpp"

@@ -6,7 +6,7 @@
 
 #include <fmt/format.h>
 
-#include "actors/runtime/text_file.hpp"
+#include "actors/system/text_file.hpp"
 #include "gateway/cli/command_context.hpp"
 #include "gateway/cli/owner_file.hpp"
 #include "messages/ca/issue.hpp"

@@ -6,7 +6,7 @@
 
 #include <fmt/core.h>
 
-#include "actors/runtime/text_file.hpp"
+#include "actors/system/text_file.hpp"
 #include "gateway/cli/commands/kv_import.hpp"
 #include "gateway/cli/kv_change/config_tree.hpp"
 #include "messages/go_compat/go_quote.hpp"

@@ -6,7 +6,7 @@
 #include <netdb.h>
 #include <unistd.h>
 
-#include "actors/mesh_proxy/settings_core.hpp"
+#include "actors/mesh/mesh_proxy/settings_core.hpp"
 #include "gateway/cli/commands/grpc_listener.hpp"
 #include "gateway/cli/commands/trial_socket.hpp"
 #include "gateway/cli/troubleshoot/sidecar_trial.hpp"

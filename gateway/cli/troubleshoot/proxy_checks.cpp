@@ -1,7 +1,7 @@
 // The proxy itself, as its agent sees it.
 #include <fmt/format.h>
 
-#include "actors/mesh_proxy/settings_core.hpp"
+#include "actors/mesh/mesh_proxy/settings_core.hpp"
 #include "gateway/cli/json_text.hpp"
 #include "gateway/cli/troubleshoot/agent_checks.hpp"
 #include "gateway/cli/troubleshoot/peer_checks.hpp"

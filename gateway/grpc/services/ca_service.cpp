@@ -1,7 +1,7 @@
 // hashicorp.consul.connectca.ConnectCAService
-#include "actors/ca/requests.hpp"
-#include "actors/runtime/own_request.hpp"
-#include "actors/runtime/spiffe_id.hpp"
+#include "actors/authorization/own_request.hpp"
+#include "actors/authorization/spiffe_id.hpp"
+#include "actors/mesh/ca/requests.hpp"
 #include "gateway/grpc/services/csr.hpp"
 #include "gateway/grpc/services/services_actor.hpp"
 #include "messages/dataplane/dataplane.pb.h"

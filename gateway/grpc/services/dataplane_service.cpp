@@ -4,8 +4,8 @@
 #include <google/protobuf/util/json_util.h>
 #include <google/protobuf/util/type_resolver_util.h>
 
+#include "actors/authorization/own_request.hpp"
 #include "actors/catalog/requests.hpp"
-#include "actors/runtime/own_request.hpp"
 #include "gateway/grpc/services/services_actor.hpp"
 #include "gateway/xds/resources/access_logs.hpp"
 #include "gateway/xds/resources/envoy_json.hpp"

@@ -2,9 +2,9 @@
 #include <algorithm>
 #include <map>
 
+#include "actors/authorization/own_request.hpp"
 #include "actors/catalog/requests.hpp"
 #include "actors/cluster/requests.hpp"
-#include "actors/runtime/own_request.hpp"
 #include "gateway/grpc/services/services_actor.hpp"
 #include "messages/dataplane/dataplane.pb.h"
 

@@ -7,8 +7,8 @@
 #include <caf/actor.hpp>
 #include <caf/actor_system.hpp>
 
+#include "actors/authorization/authorize.hpp"
 #include "actors/rpc/interface.hpp"
-#include "actors/runtime/authorize.hpp"
 #include "actors/runtime/io_thread.hpp"
 #include "gateway/dns/entry.hpp"
 #include "gateway/grpc/call.hpp"

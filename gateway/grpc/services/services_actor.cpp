@@ -5,8 +5,8 @@
 #include <caf/send.hpp>
 
 #include "actors/acl/requests.hpp"
+#include "actors/cluster_view/seen_state.hpp"
 #include "actors/runtime/outside.hpp"
-#include "actors/runtime/seen_state.hpp"
 #include "messages/acl/built_in.hpp"
 
 namespace troupe::gateway::grpc {

@@ -12,8 +12,8 @@
 
 #include <caf/event_based_actor.hpp>
 
+#include "actors/rpc/follower.hpp"
 #include "actors/runtime/errors.hpp"
-#include "actors/runtime/follower.hpp"
 #include "actors/runtime/io_actor.hpp"
 #include "actors/runtime/isolation.hpp"
 #include "gateway/grpc/services/services.hpp"

@@ -4,7 +4,7 @@
 
 #include <utility>
 
-#include "actors/runtime/authorize.hpp"
+#include "actors/authorization/authorize.hpp"
 #include "gateway/http/acl/acl_rows.hpp"
 #include "messages/acl/acl_body.pb.h"
 #include "messages/acl/built_in.hpp"

@@ -1,6 +1,6 @@
 #include "gateway/http/acl/serve_acl_questions.hpp"
 
-#include "actors/runtime/digest.hpp"
+#include "actors/rpc/results/digest.hpp"
 #include "gateway/http/acl/acl_questions.hpp"
 #include "gateway/http/gateway.hpp"
 #include "gateway/http/serve.hpp"

@@ -3,7 +3,7 @@
 #include <cmath>
 #include <string>
 
-#include "actors/runtime/admission/heaviest_callers.hpp"
+#include "actors/rpc/admission/heaviest_callers.hpp"
 #include "gateway/http/gateway.hpp"
 #include "messages/agent/callers.pb.h"
 

@@ -5,7 +5,7 @@
 #include <string>
 #include <utility>
 
-#include "actors/runtime/own_request.hpp"
+#include "actors/authorization/own_request.hpp"
 #include "gateway/http/gateway.hpp"
 #include "gateway/http/serve.hpp"
 #include "gateway/http/streams/authorized_stream.hpp"

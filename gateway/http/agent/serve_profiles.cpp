@@ -5,8 +5,8 @@
 #include <string>
 #include <utility>
 
-#include "actors/runtime/crash/saved_reports.hpp"
 #include "actors/runtime/outside.hpp"
+#include "actors/system/crash/saved_reports.hpp"
 #include "actors/telemetry/profiles/cpu_profile.hpp"
 #include "actors/telemetry/profiles/process_facts.hpp"
 #include "actors/telemetry/profiles/thread_trace.hpp"

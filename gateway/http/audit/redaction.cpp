@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <array>
 
-#include "actors/runtime/agent_tokens.hpp"
+#include "actors/authorization/agent_tokens.hpp"
 #include "gateway/http/routes.hpp"
 #include "gateway/http/url.hpp"
 #include "messages/text/uuid.hpp"

@@ -1,7 +1,7 @@
 // /v1/connect/ca/... and /v1/agent/connect/ca/...: section 3.12 of the API.
 #pragma once
 
-#include "actors/ca/requests.hpp"
+#include "actors/mesh/ca/requests.hpp"
 #include "actors/rpc/writes.hpp"
 #include "gateway/http/endpoint.hpp"
 #include "messages/ca/connect.pb.h"

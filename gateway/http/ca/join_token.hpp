@@ -1,7 +1,7 @@
 // /v1/operator/join-token: a token by which nodes join a datacenter whose links are sealed.
 #pragma once
 
-#include "actors/ca/requests.hpp"
+#include "actors/mesh/ca/requests.hpp"
 #include "gateway/http/endpoint.hpp"
 #include "messages/ca/enrollment.pb.h"
 

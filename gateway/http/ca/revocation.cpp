@@ -4,7 +4,7 @@
 #include <utility>
 #include <vector>
 
-#include "actors/ca/requests.hpp"
+#include "actors/mesh/ca/requests.hpp"
 #include "actors/rpc/writes.hpp"
 #include "actors/runtime/errors.hpp"
 #include "actors/telemetry/log.hpp"

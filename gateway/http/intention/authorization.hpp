@@ -4,7 +4,7 @@
 #include <string>
 #include <string_view>
 
-#include "actors/runtime/spiffe_id.hpp"
+#include "actors/authorization/spiffe_id.hpp"
 #include "messages/mesh/intention.pb.h"
 #include "messages/result.hpp"
 

@@ -1,7 +1,7 @@
 // /v1/connect/intentions: the intentions of the service mesh.
 #pragma once
 
-#include "actors/intention/requests.hpp"
+#include "actors/mesh/intention/requests.hpp"
 #include "actors/rpc/writes.hpp"
 #include "gateway/http/endpoint.hpp"
 

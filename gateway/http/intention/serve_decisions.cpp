@@ -5,7 +5,7 @@
 #include <string>
 #include <utility>
 
-#include "actors/ca/requests.hpp"
+#include "actors/mesh/ca/requests.hpp"
 #include "actors/runtime/errors.hpp"
 #include "gateway/http/audit/record.hpp"
 #include "gateway/http/gateway.hpp"

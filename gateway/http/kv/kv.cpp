@@ -9,7 +9,7 @@
 #include <utility>
 #include <vector>
 
-#include "actors/runtime/http_text.hpp"
+#include "actors/system/http_text.hpp"
 #include "gateway/http/kv/kv_key.hpp"
 #include "gateway/http/page.hpp"
 #include "gateway/http/streams/list_changes.hpp"

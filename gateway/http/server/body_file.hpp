@@ -7,7 +7,7 @@
 #include <string_view>
 #include <utility>
 
-#include "actors/runtime/nameless_file.hpp"
+#include "actors/system/nameless_file.hpp"
 #include "messages/result.hpp"
 
 namespace troupe::gateway {

@@ -6,7 +6,7 @@
 #include <boost/asio/buffer.hpp>
 #include <boost/beast/http/status.hpp>
 
-#include "actors/runtime/prefetch.hpp"
+#include "actors/system/prefetch.hpp"
 #include "gateway/http/server/connection.hpp"
 #include "gateway/http/server/lane.hpp"
 

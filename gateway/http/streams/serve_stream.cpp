@@ -8,7 +8,7 @@
 #include <string>
 #include <utility>
 
-#include "actors/runtime/hold_timeout.hpp"
+#include "actors/rpc/hold_timeout.hpp"
 #include "actors/runtime/isolation.hpp"
 #include "actors/runtime/outside.hpp"
 #include "actors/telemetry/metrics.hpp"

@@ -5,8 +5,8 @@
 #include <memory>
 
 #include "actors/net/http_client/async_transfer.hpp"
-#include "actors/runtime/http_text.hpp"
 #include "actors/runtime/outside.hpp"
+#include "actors/system/http_text.hpp"
 #include "gateway/http/gateway.hpp"
 #include "gateway/http/url.hpp"
 #include "messages/limit_reached.hpp"

@@ -2,7 +2,7 @@
 // servers.
 #pragma once
 
-#include "actors/topology/requests.hpp"
+#include "actors/mesh/topology/requests.hpp"
 #include "gateway/http/endpoint.hpp"
 
 namespace troupe::gateway {

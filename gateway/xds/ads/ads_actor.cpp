@@ -11,15 +11,15 @@
 
 #include <caf/actor_clock.hpp>
 
+#include "actors/authorization/access_changes.hpp"
+#include "actors/authorization/acl_outage.hpp"
+#include "actors/authorization/own_request.hpp"
 #include "actors/catalog/requests.hpp"
+#include "actors/cluster_view/seen_state.hpp"
 #include "actors/problems/agent_rules.hpp"
-#include "actors/runtime/access_changes.hpp"
-#include "actors/runtime/acl_outage.hpp"
+#include "actors/rpc/query_ticket.hpp"
 #include "actors/runtime/errors.hpp"
 #include "actors/runtime/isolation.hpp"
-#include "actors/runtime/own_request.hpp"
-#include "actors/runtime/query_ticket.hpp"
-#include "actors/runtime/seen_state.hpp"
 #include "gateway/xds/ads/ads_stream.hpp"
 #include "gateway/xds/ads/catalog_records.hpp"
 #include "gateway/xds/ads/report_writer.hpp"

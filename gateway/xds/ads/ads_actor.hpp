@@ -7,10 +7,10 @@
 #include <caf/actor_system.hpp>
 
 #include "actors/agent/interface.hpp"
-#include "actors/proxy_config/interface.hpp"
+#include "actors/authorization/agent_tokens.hpp"
+#include "actors/authorization/authorize.hpp"
+#include "actors/mesh/proxy_config/interface.hpp"
 #include "actors/rpc/cache/interface.hpp"
-#include "actors/runtime/agent_tokens.hpp"
-#include "actors/runtime/authorize.hpp"
 #include "actors/runtime/io_thread.hpp"
 #include "gateway/grpc/call.hpp"
 

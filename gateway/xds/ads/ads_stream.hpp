@@ -9,7 +9,7 @@
 #include <string_view>
 #include <vector>
 
-#include "actors/runtime/authorize.hpp"
+#include "actors/authorization/authorize.hpp"
 #include "gateway/grpc/call.hpp"
 #include "gateway/xds/ads/chain_generations.hpp"
 #include "gateway/xds/ads/draining_clusters.hpp"

@@ -8,7 +8,7 @@
 #include <utility>
 #include <vector>
 
-#include "actors/runtime/follower_table.hpp"
+#include "actors/rpc/follower_table.hpp"
 #include "messages/catalog/catalog.pb.h"
 
 namespace troupe::gateway::xds {

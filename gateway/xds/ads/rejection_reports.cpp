@@ -1,6 +1,6 @@
 #include "gateway/xds/ads/rejection_reports.hpp"
 
-#include "actors/runtime/own_request.hpp"
+#include "actors/authorization/own_request.hpp"
 #include "messages/catalog/check_ids.hpp"
 #include "messages/command.pb.h"
 #include "messages/config_entry/proxy_rejections.hpp"

@@ -4,8 +4,8 @@
 
 #include <caf/actor_clock.hpp>
 
+#include "actors/authorization/acl_outage.hpp"
 #include "actors/rpc/writes.hpp"
-#include "actors/runtime/acl_outage.hpp"
 #include "actors/runtime/errors.hpp"
 #include "actors/telemetry/log.hpp"
 

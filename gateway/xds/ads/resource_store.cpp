@@ -4,7 +4,7 @@
 #include <functional>
 #include <utility>
 
-#include "actors/runtime/digest.hpp"
+#include "actors/rpc/results/digest.hpp"
 
 namespace troupe::gateway::xds {
 

@@ -6,7 +6,7 @@
 
 #include <fmt/format.h>
 
-#include "actors/runtime/target_url.hpp"
+#include "actors/system/target_url.hpp"
 #include "messages/go_compat/go_duration.hpp"
 #include "messages/go_compat/go_quote.hpp"
 #include "messages/network/ip_address.hpp"

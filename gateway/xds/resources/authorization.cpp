@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <utility>
 
-#include "actors/runtime/http_text.hpp"
+#include "actors/system/http_text.hpp"
 #include "gateway/xds/resources/filter_list.hpp"
 #include "gateway/xds/resources/handshake_rules.hpp"
 #include "gateway/xds/resources/intention_rbac.hpp"

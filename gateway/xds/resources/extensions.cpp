@@ -8,7 +8,7 @@
 
 #include <fmt/format.h>
 
-#include "actors/runtime/digest.hpp"
+#include "actors/rpc/results/digest.hpp"
 #include "gateway/xds/resources/authz_filter.hpp"
 #include "gateway/xds/resources/envoy_json.hpp"
 #include "gateway/xds/resources/filter_list.hpp"

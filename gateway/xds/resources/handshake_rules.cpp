@@ -10,7 +10,7 @@
 
 #include <fmt/format.h>
 
-#include "actors/runtime/http_text.hpp"
+#include "actors/system/http_text.hpp"
 #include "gateway/xds/resources/intention_rbac.hpp"
 #include "gateway/xds/resources/tls.hpp"
 #include "messages/envoy/tcp_proxy.pb.h"

@@ -6,7 +6,7 @@
 #include <utility>
 #include <vector>
 
-#include "actors/runtime/http_text.hpp"
+#include "actors/system/http_text.hpp"
 #include "messages/mesh/intention_rules.hpp"
 
 namespace troupe::gateway::xds {

@@ -1,6 +1,6 @@
 #include "gateway/xds/resources/jwt_challenge.hpp"
 
-#include "actors/runtime/http_text.hpp"
+#include "actors/system/http_text.hpp"
 #include "gateway/xds/resources/filter_list.hpp"
 #include "gateway/xds/resources/intention_rbac.hpp"
 #include "messages/envoy/http_rbac.pb.h"

@@ -6,7 +6,7 @@
 
 #include <google/protobuf/util/time_util.h>
 
-#include "actors/runtime/target_url.hpp"
+#include "actors/system/target_url.hpp"
 #include "gateway/xds/resources/clusters.hpp"
 #include "gateway/xds/resources/tls.hpp"
 #include "messages/config_entry/kinds/jwt_provider.hpp"

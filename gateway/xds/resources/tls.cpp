@@ -4,7 +4,7 @@
 #include <string_view>
 #include <utility>
 
-#include "actors/runtime/spiffe_id.hpp"
+#include "actors/authorization/spiffe_id.hpp"
 #include "gateway/xds/resources/envoy_values.hpp"
 #include "messages/go_compat/go_quote.hpp"
 

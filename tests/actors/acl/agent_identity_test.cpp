@@ -5,7 +5,7 @@
 #include <gtest/gtest.h>
 
 #include "actors/acl/state_access.hpp"
-#include "actors/ca/requests.hpp"
+#include "actors/mesh/ca/requests.hpp"
 #include "actors/rpc/router/agent_requests.hpp"
 #include "actors/rpc/router/settling.hpp"
 #include "actors/rpc/writes.hpp"

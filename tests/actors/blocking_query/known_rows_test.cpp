@@ -1,7 +1,7 @@
 // Blocking queries whose caller already has the current rows.
 #include <gtest/gtest.h>
 
-#include "actors/runtime/checks_digest.hpp"
+#include "actors/rpc/results/checks_digest.hpp"
 #include "tests/actors/blocking_query/reader_world.hpp"
 
 namespace troupe::actors::reads::known_rows_cases {

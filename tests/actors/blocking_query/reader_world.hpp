@@ -16,11 +16,11 @@
 #include <google/protobuf/text_format.h>
 #include <gtest/gtest.h>
 
-#include "actors/ca/requests.hpp"
 #include "actors/catalog/catalog_actor.hpp"
 #include "actors/catalog/requests.hpp"
 #include "actors/kv_shard/kv_shard_actor.hpp"
 #include "actors/kv_shard/requests.hpp"
+#include "actors/mesh/ca/requests.hpp"
 #include "messages/command.pb.h"
 #include "storage/log/memory_raft_log.hpp"
 #include "storage/state_machine.hpp"

@@ -2,7 +2,7 @@
 #include <gtest/gtest.h>
 
 #include "actors/config_entry/requests.hpp"
-#include "actors/runtime/admission/admission_queue.hpp"
+#include "actors/rpc/admission/admission_queue.hpp"
 #include "tests/actors/blocking_query/reader_world.hpp"
 
 namespace troupe::actors::reads::readers_cases {

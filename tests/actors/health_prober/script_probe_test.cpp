@@ -14,7 +14,7 @@
 #include <sys/syscall.h>
 #include <unistd.h>
 
-#include "actors/runtime/open_files.hpp"
+#include "actors/system/open_files.hpp"
 #include "messages/agent/agent.pb.h"
 #include "probe_fixture.hpp"
 

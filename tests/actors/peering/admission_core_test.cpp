@@ -3,7 +3,7 @@
 #include <gtest/gtest.h>
 
 #include "actors/peering/link_limits.hpp"
-#include "actors/runtime/digest.hpp"
+#include "actors/rpc/results/digest.hpp"
 #include "messages/ca/authority.hpp"
 #include "messages/peering/names.hpp"
 

@@ -14,9 +14,9 @@
 #include <caf/typed_event_based_actor.hpp>
 #include <gtest/gtest.h>
 
+#include "actors/cluster_view/seen_state.hpp"
 #include "actors/raft_peer/raft_group.hpp"
 #include "actors/runtime/errors.hpp"
-#include "actors/runtime/seen_state.hpp"
 #include "messages/command.pb.h"
 #include "tests/support/played_actor.hpp"
 #include "tests/support/temporary_directory.hpp"

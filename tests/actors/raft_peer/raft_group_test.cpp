@@ -21,9 +21,9 @@
 #include <sys/resource.h>
 
 #include "actors/cluster/requests.hpp"
+#include "actors/cluster_view/state_changes.hpp"
 #include "actors/rpc/writes.hpp"
 #include "actors/runtime/errors.hpp"
-#include "actors/runtime/state_changes.hpp"
 #include "messages/command.pb.h"
 #include "messages/limits/raft.hpp"
 #include "tests/support/temporary_directory.hpp"

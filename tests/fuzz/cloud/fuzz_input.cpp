@@ -16,7 +16,7 @@
 #include "actors/cluster/snapshots/s3_bucket.hpp"
 #include "actors/net/http_client/curl_transport.hpp"
 #include "actors/net/http_client/retries.hpp"
-#include "actors/runtime/text_file.hpp"
+#include "actors/system/text_file.hpp"
 #include "deploy/agent/cloud_join/providers.hpp"
 #include "messages/ensure.hpp"
 #include "tests/fuzz/input_parts.hpp"

@@ -15,10 +15,10 @@
 #include <openssl/err.h>
 #include <openssl/ssl.h>
 
-#include "actors/mesh_proxy/retry_hint_core.hpp"
+#include "actors/authorization/spiffe_id.hpp"
+#include "actors/mesh/mesh_proxy/retry_hint_core.hpp"
 #include "actors/net/client_hello_core.hpp"
 #include "actors/peering/identity.hpp"
-#include "actors/runtime/spiffe_id.hpp"
 #include "gateway/grpc/services/csr.hpp"
 #include "messages/ca/join_token.hpp"
 #include "messages/jwt/json.hpp"

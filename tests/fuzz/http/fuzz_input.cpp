@@ -18,7 +18,7 @@
 #include "actors/health_prober/probes/http2_call.hpp"
 #include "actors/health_prober/probes/response_body.hpp"
 #include "actors/net/http_client/proxy_rules.hpp"
-#include "actors/runtime/http_text.hpp"
+#include "actors/system/http_text.hpp"
 #include "gateway/http/read_options.hpp"
 #include "gateway/http/server/request_parser.hpp"
 #include "gateway/http/url.hpp"

@@ -17,7 +17,7 @@
 #include "actors/peering/sync/export_core.hpp"
 #include "actors/peering/sync/import_core.hpp"
 #include "actors/peering/sync/import_rules.hpp"
-#include "actors/runtime/digest.hpp"
+#include "actors/rpc/results/digest.hpp"
 #include "tests/fuzz/input_parts.hpp"
 
 namespace troupe::tests::fuzz {

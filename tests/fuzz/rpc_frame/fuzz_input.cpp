@@ -16,11 +16,11 @@
 
 #include "actors/net/byte_stream.hpp"
 #include "actors/net/connected_socket.hpp"
+#include "actors/rpc/results/list_delta.hpp"
+#include "actors/rpc/results/received_list.hpp"
 #include "actors/rpc/transport/frame_channel.hpp"
 #include "actors/rpc/transport/frame_delta.hpp"
 #include "actors/rpc/transport/greeting.hpp"
-#include "actors/runtime/list_delta.hpp"
-#include "actors/runtime/received_list.hpp"
 #include "messages/catalog/catalog.pb.h"
 #include "messages/cluster/link.pb.h"
 #include "messages/ensure.hpp"

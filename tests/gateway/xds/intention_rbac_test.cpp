@@ -9,7 +9,7 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
-#include "actors/runtime/spiffe_id.hpp"
+#include "actors/authorization/spiffe_id.hpp"
 #include "gateway/xds/resources/handshake_rules.hpp"
 #include "messages/mesh/intention_rules.hpp"
 #include "tests/gateway/xds/rbac_evaluator.hpp"

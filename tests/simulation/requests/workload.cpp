@@ -6,11 +6,11 @@
 
 #include <fmt/core.h>
 
+#include "actors/authorization/own_request.hpp"
 #include "actors/kv_shard/requests.hpp"
 #include "actors/rpc/writes.hpp"
 #include "actors/runtime/cancelled.hpp"
 #include "actors/runtime/outside.hpp"
-#include "actors/runtime/own_request.hpp"
 #include "actors/session/requests.hpp"
 #include "messages/command.pb.h"
 #include "messages/failure_text.hpp"

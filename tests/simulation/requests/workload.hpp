@@ -9,7 +9,7 @@
 #include <set>
 #include <string>
 
-#include "actors/runtime/follower.hpp"
+#include "actors/rpc/follower.hpp"
 #include "tests/simulation/requests/cluster.hpp"
 
 namespace troupe::simulation {

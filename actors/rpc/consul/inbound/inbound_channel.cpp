@@ -5,10 +5,10 @@
 
 #include "actors/rpc/consul/inbound/methods.hpp"
 #include "actors/rpc/consul/session_socket.hpp"
+#include "actors/rpc/query_ticket.hpp"
 #include "actors/rpc/request_type.hpp"
 #include "actors/rpc/transport/link_failure.hpp"
 #include "actors/runtime/isolation.hpp"
-#include "actors/runtime/query_ticket.hpp"
 
 namespace troupe::actors::consul {
 

@@ -4,8 +4,8 @@
 
 #include <google/protobuf/struct.pb.h>
 
+#include "actors/authorization/spiffe_id.hpp"
 #include "actors/rpc/consul/exchange.hpp"
-#include "actors/runtime/spiffe_id.hpp"
 #include "messages/ca/connect.pb.h"
 #include "messages/json/json_codec.hpp"
 #include "messages/msgpack/fill_row.hpp"

@@ -6,7 +6,7 @@
 #include <set>
 
 #include "actors/config_entry/service_summary.hpp"
-#include "actors/proxy_config/upstream_builder.hpp"
+#include "actors/mesh/proxy_config/upstream_builder.hpp"
 #include "messages/config_entry/gateway_services.pb.h"
 #include "messages/error_reason.hpp"
 #include "messages/filter/expression.hpp"

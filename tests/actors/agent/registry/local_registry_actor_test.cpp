@@ -8,7 +8,7 @@
 #include <gtest/gtest.h>
 
 #include "actors/agent/registry/orders.hpp"
-#include "actors/runtime/checks_digest.hpp"
+#include "actors/rpc/results/checks_digest.hpp"
 #include "messages/json/json_codec.hpp"
 #include "tests/actors/agent/registry/rules.hpp"
 #include "tests/actors/agent/registry/test_router.hpp"

@@ -8,9 +8,9 @@
 #include <caf/actor_system.hpp>
 #include <caf/typed_event_based_actor.hpp>
 
-#include "actors/ca/requests.hpp"
 #include "actors/catalog/requests.hpp"
 #include "actors/config_entry/requests.hpp"
+#include "actors/mesh/ca/requests.hpp"
 #include "actors/rpc/interface.hpp"
 #include "actors/rpc/writes.hpp"
 #include "actors/runtime/errors.hpp"

@@ -4,7 +4,7 @@
 #include <gtest/gtest.h>
 #include <unistd.h>
 
-#include "actors/runtime/nameless_file.hpp"
+#include "actors/system/nameless_file.hpp"
 #include "tests/actors/cluster/snapshots/scripted_transport.hpp"
 
 namespace troupe::actors::snapshots::s3_bucket_cases {

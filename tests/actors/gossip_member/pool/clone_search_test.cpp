@@ -5,7 +5,7 @@
 
 #include <gtest/gtest.h>
 
-#include "actors/runtime/node_directory.hpp"
+#include "actors/cluster_view/node_directory.hpp"
 #include "tests/actors/gossip_member/pool/pool_world.hpp"
 #include "tests/support/sizes.hpp"
 

@@ -15,7 +15,7 @@
 #include <caf/typed_response_promise.hpp>
 #include <gtest/gtest.h>
 
-#include "actors/runtime/checks_digest.hpp"
+#include "actors/rpc/results/checks_digest.hpp"
 #include "actors/runtime/errors.hpp"
 #include "tests/support/played_actor.hpp"
 

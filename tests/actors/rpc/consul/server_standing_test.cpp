@@ -5,8 +5,8 @@
 
 #include <gtest/gtest.h>
 
+#include "actors/cluster_view/seen_state.hpp"
 #include "actors/rpc/consul/exchange.hpp"
-#include "actors/runtime/seen_state.hpp"
 
 namespace troupe::actors::consul {
 

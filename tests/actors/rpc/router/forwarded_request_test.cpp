@@ -10,10 +10,10 @@
 
 #include "actors/catalog/requests.hpp"
 #include "actors/kv_shard/requests.hpp"
+#include "actors/rpc/admission/admission_queue.hpp"
+#include "actors/rpc/results/encoded_answer.hpp"
 #include "actors/rpc/router/router_actor.hpp"
 #include "actors/rpc/writes.hpp"
-#include "actors/runtime/admission/admission_queue.hpp"
-#include "actors/runtime/encoded_answer.hpp"
 #include "actors/runtime/errors.hpp"
 #include "messages/command.pb.h"
 #include "tests/support/played_actor.hpp"

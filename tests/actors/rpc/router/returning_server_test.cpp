@@ -11,12 +11,12 @@
 #include <caf/typed_response_promise.hpp>
 #include <gtest/gtest.h>
 
+#include "actors/cluster_view/seen_state.hpp"
 #include "actors/kv_shard/requests.hpp"
 #include "actors/rpc/router/next_server.hpp"
 #include "actors/rpc/router/router_actor.hpp"
 #include "actors/runtime/cancelled.hpp"
 #include "actors/runtime/errors.hpp"
-#include "actors/runtime/seen_state.hpp"
 #include "messages/catalog/catalog.pb.h"
 #include "messages/limits.hpp"
 #include "tests/support/played_actor.hpp"

@@ -6,7 +6,7 @@
 
 #include <gtest/gtest.h>
 
-#include "actors/runtime/node_certificate.hpp"
+#include "actors/authorization/node_certificate.hpp"
 #include "deploy/agent/config/agent_tls_expiry.hpp"
 
 namespace troupe::agent {

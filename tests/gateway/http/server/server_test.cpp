@@ -14,12 +14,12 @@
 #include <caf/typed_response_promise.hpp>
 #include <gtest/gtest.h>
 
-#include "actors/ca/requests.hpp"
 #include "actors/catalog/requests.hpp"
 #include "actors/cluster/requests.hpp"
 #include "actors/config_entry/requests.hpp"
-#include "actors/intention/requests.hpp"
 #include "actors/kv_shard/requests.hpp"
+#include "actors/mesh/ca/requests.hpp"
+#include "actors/mesh/intention/requests.hpp"
 #include "actors/prepared_query/requests.hpp"
 #include "actors/rpc/writes.hpp"
 #include "actors/runtime/errors.hpp"

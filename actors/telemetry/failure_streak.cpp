@@ -1,0 +1,26 @@
+#include "actors/telemetry/failure_streak.hpp"
+
+#include "actors/telemetry/conditions.hpp"
+#include "messages/failure_text.hpp"
+
+namespace troupe::actors {
+
+void failure_streak::on_failure(std::string_view task, const messages::failure& why,
+                                std::chrono::nanoseconds retry_in) {
+  constexpr std::chrono::seconds attempt_max{20};
+  // Servers of an older version are listed as an unfinished upgrade.
+  if (++count_ == 1 || why.code == messages::errc::unknown_request)
+    return condition_.reset();
+  auto causes = server_outages();
+  causes.push_back(problem_id("rpc"));
+  condition_ =
+      hold_conditions({{.kind = "task",
+                        .subject = std::string(task),
+                        .title = std::string(task) + " keeps failing on {node}",
+                        .cause = messages::text_of(why),
+                        .remedy = why.code == messages::errc::forbidden ? "task_token" : "",
+                        .caused_by = std::move(causes)}},
+                      std::chrono::ceil<std::chrono::seconds>(retry_in) + attempt_max);
+}
+
+}  // namespace troupe::actors
