@@ -18,13 +18,14 @@
 namespace troupe::actors {
 
 class seen_state;
+std::shared_ptr<seen_state> make_seen_state();
 
 class leadership {
  public:
   using clock = elapsed_clock;
 
-  leadership();  // with process_seen_state()
-  explicit leadership(seen_state& of_node) : seen_(&of_node) {}
+  explicit leadership(std::shared_ptr<seen_state> of_node = make_seen_state())
+      : seen_(std::move(of_node)) {}
   seen_state& seen() const { return *seen_; }
   state_space& space() { return space_; }
   const state_space& space() const { return space_; }
@@ -125,7 +126,7 @@ class leadership {
   }
 
  private:
-  seen_state* seen_;
+  std::shared_ptr<seen_state> seen_;
   std::atomic<clock::time_point> lease_until_{clock::time_point::min()};
   std::atomic<clock::time_point> current_at_{clock::time_point::max()};
   std::atomic<bool> leads_{false};

@@ -161,7 +161,9 @@ seen_state& process_seen_state() {
   return one;
 }
 
-leadership::leadership() : leadership(process_seen_state()) {}
+std::shared_ptr<seen_state> make_seen_state() {
+  return std::make_shared<seen_state>();
+}
 
 history::report report_of(const messages::ServerState& state) {
   using std::chrono::milliseconds;

@@ -43,6 +43,9 @@ using catalog_actor = reader_handle<answerer::catalog>;
 // Every other feature's tables.
 using state_reader_actor = reader_handle<answerer::state_reader>;
 
+// Takes no messages: only timers and responses drive it.
+using background_actor = caf::typed_actor<caf::reacts_to<caf::ok_atom>>;
+
 // The handle type of an answerer. A feature specializes it in its interface.hpp, and a rule does
 // not compile unless that type takes its request.
 template <answerer who>

@@ -22,6 +22,11 @@ struct backoff {
     return pause;
   }
 
+  // Without jitter, for a core that stores its pause. `previous` is zero after a success.
+  constexpr std::chrono::nanoseconds next(std::chrono::nanoseconds previous) const {
+    return std::min(std::max(2 * previous, first), longest);
+  }
+
   // For failures that are a caller's, or are reported elsewhere.
   // `earlier`: the consecutive failures before this one.
   constexpr std::chrono::nanoseconds unreported_delay(int earlier, std::uint64_t random) const {

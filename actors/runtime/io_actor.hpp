@@ -3,12 +3,11 @@
 //
 //   class kv_shard : public io_actor<kv_shard_actor> {
 //    public:
-//     kv_shard(caf::actor_config& config, io_thread& home, kv_shard_needs needs)
-//         : io_actor(config, home), needs_(std::move(needs)) {}
+//     using io_actor::io_actor;
 //     const char* name() const override { return "kv_shard"; }
 //     behavior_type make_behavior() override { return {...}; }
 //   };
-//   kv_shard_actor shard = system.spawn<kv_shard>(std::ref(home), needs);
+//   kv_shard_actor shard = node.system->spawn<kv_shard>(node.on(thread));
 //
 // Code that runs on the same io_thread (a connection, a timer) may call the actor's methods
 // directly, and request() through it: both are only ever one after the other.
@@ -25,22 +24,28 @@
 #include <caf/message_id.hpp>
 #include <caf/typed_event_based_actor.hpp>
 
+#include "actors/runtime/actor_base.hpp"
 #include "actors/runtime/io_thread.hpp"
-#include "actors/runtime/metered_actor.hpp"
 
 namespace troupe::actors {
 
-// Home: a handoff_pool for one that has neither sockets nor timers.
+class handoff_pool;
+
+// Home: a handoff_pool for one that has no sockets.
 template <class Handle, class Base = typename Handle::base, class Home = io_thread>
-class io_actor : public metered_actor<Base> {
+class io_actor : public actor_base<Base> {
  public:
-  io_actor(caf::actor_config& config, Home& home) : metered_actor<Base>(config), home_(&home) {}
+  io_actor(caf::actor_config& config, const node_context& node)
+      : actor_base<Base>(config, node, node.thread), home_(node.thread) {}
+  io_actor(caf::actor_config& config, node_context node, handoff_pool& home)
+      : actor_base<Base>(config, std::move(node)), home_(&home) {}
+  io_actor(caf::actor_config& config, Home& home) : actor_base<Base>(config, {}), home_(&home) {}
 
   // scheduled_actor hands a reader that has to wake up to the execution unit given: ours leads
   // home.
   void enqueue(caf::mailbox_element_ptr message, caf::execution_unit*) override {
     door to_home{home_, &this->system()};
-    metered_actor<Base>::enqueue(std::move(message), &to_home);
+    actor_base<Base>::enqueue(std::move(message), &to_home);
   }
 
   void enqueue(caf::strong_actor_ptr from, caf::message_id id, caf::message content,
@@ -50,7 +55,7 @@ class io_actor : public metered_actor<Base> {
 
   void launch(caf::execution_unit*, bool lazy, bool hide) override {
     door to_home{home_, &this->system()};
-    metered_actor<Base>::launch(&to_home, lazy, hide);
+    actor_base<Base>::launch(&to_home, lazy, hide);
   }
 
   // CAF looks for the handler of an answer in a list, from its start. Handlers of blocking queries
@@ -58,7 +63,7 @@ class io_actor : public metered_actor<Base> {
   caf::invoke_message_result handle_message(caf::mailbox_element& message) override {
     // CAF compares IDs by signed subtraction, which overflows between a request's and a response's.
     if (!message.mid.is_response())
-      return metered_actor<Base>::handle_message(message);
+      return actor_base<Base>::handle_message(message);
     auto& listed = this->multiplexed_responses_;
     if (listed.size() > handlers_listed_max) {
       for (auto& [id, handler] : listed)
@@ -67,12 +72,12 @@ class io_actor : public metered_actor<Base> {
     }
     if (auto found = handlers_.extract(message.mid))
       listed.emplace(found.key(), std::move(found.mapped()));
-    return metered_actor<Base>::handle_message(message);
+    return actor_base<Base>::handle_message(message);
   }
 
   bool cleanup(caf::error&& why, caf::execution_unit* host) override {
     handlers_.clear();
-    return metered_actor<Base>::cleanup(std::move(why), host);
+    return actor_base<Base>::cleanup(std::move(why), host);
   }
 
  protected:

@@ -5,13 +5,9 @@
 #include <algorithm>
 #include <chrono>
 
-namespace troupe::actors {
+#include "actors/runtime/timer_queue.hpp"
 
-// Zero for a time in the past. Compares first: time_point::min() - now would overflow.
-template <class TimePoint>
-constexpr std::chrono::nanoseconds delay_until(TimePoint due, TimePoint now) {
-  return std::max(due, now) - now;
-}
+namespace troupe::actors {
 
 // For what runs once a second. All of it falls on the same moment, and so takes one wakeup.
 constexpr std::chrono::nanoseconds until_next_second(std::chrono::steady_clock::time_point now) {

@@ -18,7 +18,7 @@ namespace troupe::actors {
 template <class Handle>
 class relay_actor : public io_actor<Handle> {
  public:
-  relay_actor(caf::actor_config& config, io_thread& home) : io_actor<Handle>(config, home) {}
+  using io_actor<Handle>::io_actor;
 
   caf::invoke_message_result handle_message(caf::mailbox_element& message) final {
     return intercept(envelope(message)) ? caf::invoke_message_result::consumed

@@ -1,12 +1,6 @@
 #include "actors/telemetry/conditions.hpp"
 
-#include <list>
-#include <map>
-#include <mutex>
-
 #include <fmt/core.h>
-
-#include "actors/runtime/elapsed_clock.hpp"
 
 namespace troupe::actors {
 
@@ -14,23 +8,13 @@ namespace {
 
 constexpr std::size_t conditions_per_kind_max = 16;  // other nodes choose some subjects
 
-struct condition_table {
-  struct row {
-    std::vector<condition> what;
-    elapsed_clock::time_point until;
-  };
-  std::mutex mutex;
-  std::map<std::string_view, std::map<std::string, row>> raised;  // by kind and subject
-  std::list<row> held;
-};
+}  // namespace
 
 // Never destroyed: static objects hold conditions too.
 condition_table& process_conditions() {
   static auto* const table = new condition_table;
   return *table;
 }
-
-}  // namespace
 
 std::string problem_id(std::string_view kind, std::string_view subject, std::string_view service) {
   return fmt::format("{}/{}/{}", kind, service, subject);
@@ -40,49 +24,45 @@ std::vector<std::string> server_outages() {
   return {problem_id("no_leader"), problem_id("servers_unreachable")};
 }
 
-void raise_condition(condition raised, std::chrono::milliseconds lifetime) {
-  auto& table = process_conditions();
-  const std::lock_guard lock(table.mutex);
-  auto& rows = table.raised[raised.kind.name];
+void condition_table::raise(condition raised, std::chrono::milliseconds lifetime) {
+  const std::lock_guard lock(mutex_);
+  auto& rows = raised_[raised.kind.name];
   if (rows.size() >= conditions_per_kind_max && !rows.contains(raised.subject))
     return;
-  auto& row = rows[raised.subject];
-  row = {{std::move(raised)}, elapsed_clock::now() + lifetime};
+  auto& entry = rows[raised.subject];
+  entry = {{std::move(raised)}, elapsed_clock::now() + lifetime};
 }
 
-void clear_condition(condition_kind kind, const std::string& subject) {
-  auto& table = process_conditions();
-  const std::lock_guard lock(table.mutex);
-  table.raised[kind.name].erase(subject);
+void condition_table::clear(condition_kind kind, const std::string& subject) {
+  const std::lock_guard lock(mutex_);
+  raised_[kind.name].erase(subject);
 }
 
-held_conditions hold_conditions(std::vector<condition> held, std::chrono::milliseconds lifetime) {
+held_conditions condition_table::hold(std::vector<condition> held,
+                                      std::chrono::milliseconds lifetime) {
   if (held.empty())
     return nullptr;
-  auto& table = process_conditions();
-  std::unique_lock lock(table.mutex);
-  const auto row =
-      table.held.insert(table.held.end(), {std::move(held), elapsed_clock::now() + lifetime});
+  std::unique_lock lock(mutex_);
+  const auto entry = held_.insert(held_.end(), {std::move(held), elapsed_clock::now() + lifetime});
   lock.unlock();
-  return {&*row, [&table, row](const void*) {
-            const std::lock_guard releasing(table.mutex);
-            table.held.erase(row);
+  return {&*entry, [this, entry](const void*) {
+            const std::lock_guard releasing(mutex_);
+            held_.erase(entry);
           }};
 }
 
-std::vector<condition> current_conditions() {
-  auto& table = process_conditions();
-  const std::lock_guard lock(table.mutex);
+std::vector<condition> condition_table::current() {
+  const std::lock_guard lock(mutex_);
   const auto now = elapsed_clock::now();
   std::vector<condition> all;
-  for (auto& [kind, rows] : table.raised) {
+  for (auto& [kind, rows] : raised_) {
     std::erase_if(rows, [&](const auto& each) { return each.second.until <= now; });
-    for (const auto& [subject, row] : rows)
-      all.push_back(row.what.front());
+    for (const auto& [subject, entry] : rows)
+      all.push_back(entry.what.front());
   }
-  for (const auto& row : table.held) {
-    if (now < row.until)
-      all.insert(all.end(), row.what.begin(), row.what.end());
+  for (const auto& entry : held_) {
+    if (now < entry.until)
+      all.insert(all.end(), entry.what.begin(), entry.what.end());
   }
   return all;
 }

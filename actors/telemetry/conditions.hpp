@@ -5,10 +5,15 @@
 #include <algorithm>
 #include <chrono>
 #include <cstdlib>
+#include <list>
+#include <map>
 #include <memory>
+#include <mutex>
 #include <string>
 #include <string_view>
 #include <vector>
+
+#include "actors/runtime/elapsed_clock.hpp"
 
 namespace troupe::actors {
 
@@ -80,16 +85,46 @@ std::vector<std::string> server_outages();
 
 inline constexpr std::chrono::hours until_cleared{24 * 365 * 100};
 
-// For an event. It ends unless it is raised again, with the same kind and subject, within
-// `lifetime`.
-void raise_condition(condition raised, std::chrono::milliseconds lifetime);
-void clear_condition(condition_kind kind, const std::string& subject = {});
-
-// For a state. They end when the result is replaced or destroyed, or after `lifetime`.
 using held_conditions = std::shared_ptr<const void>;
-[[nodiscard]] held_conditions hold_conditions(std::vector<condition> held,
-                                              std::chrono::milliseconds lifetime = until_cleared);
 
-std::vector<condition> current_conditions();
+// It outlives what it holds.
+class condition_table {
+ public:
+  // For an event. It ends unless it is raised again, with the same kind and subject, within
+  // `lifetime`.
+  void raise(condition raised, std::chrono::milliseconds lifetime);
+  void clear(condition_kind kind, const std::string& subject = {});
+  // For a state. They end when the result is replaced or destroyed, or after `lifetime`.
+  [[nodiscard]] held_conditions hold(std::vector<condition> held,
+                                     std::chrono::milliseconds lifetime = until_cleared);
+  std::vector<condition> current();
+
+ private:
+  struct row {
+    std::vector<condition> what;
+    elapsed_clock::time_point until;
+  };
+
+  std::mutex mutex_;
+  std::map<std::string_view, std::map<std::string, row>> raised_;  // by kind and subject
+  std::list<row> held_;
+};
+
+// The agent's table, for code that has no node_context, such as the log's sinks.
+condition_table& process_conditions();
+
+inline void raise_condition(condition raised, std::chrono::milliseconds lifetime) {
+  process_conditions().raise(std::move(raised), lifetime);
+}
+inline void clear_condition(condition_kind kind, const std::string& subject = {}) {
+  process_conditions().clear(kind, subject);
+}
+[[nodiscard]] inline held_conditions hold_conditions(
+    std::vector<condition> held, std::chrono::milliseconds lifetime = until_cleared) {
+  return process_conditions().hold(std::move(held), lifetime);
+}
+inline std::vector<condition> current_conditions() {
+  return process_conditions().current();
+}
 
 }  // namespace troupe::actors

@@ -13,14 +13,13 @@ void failure_streak::on_failure(std::string_view task, const messages::failure& 
     return condition_.reset();
   auto causes = server_outages();
   causes.push_back(problem_id("rpc"));
-  condition_ =
-      hold_conditions({{.kind = "task",
-                        .subject = std::string(task),
-                        .title = std::string(task) + " keeps failing on {node}",
-                        .cause = messages::text_of(why),
-                        .remedy = why.code == messages::errc::forbidden ? "task_token" : "",
-                        .caused_by = std::move(causes)}},
-                      std::chrono::ceil<std::chrono::seconds>(retry_in) + attempt_max);
+  condition_ = table_->hold({{.kind = "task",
+                              .subject = std::string(task),
+                              .title = std::string(task) + " keeps failing on {node}",
+                              .cause = messages::text_of(why),
+                              .remedy = why.code == messages::errc::forbidden ? "task_token" : "",
+                              .caused_by = std::move(causes)}},
+                            std::chrono::ceil<std::chrono::seconds>(retry_in) + attempt_max);
 }
 
 }  // namespace troupe::actors

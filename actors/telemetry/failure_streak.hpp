@@ -10,15 +10,25 @@
 
 namespace troupe::actors {
 
+class condition_table;
+condition_table& process_conditions();
+
 class failure_streak {
  public:
+  failure_streak() = default;
+  explicit failure_streak(condition_table& table) : table_(&table) {}
+
   // `task`: such as "Anti-entropy". The condition ends if the retry does not follow.
   void on_failure(std::string_view task, const messages::failure& why,
                   std::chrono::nanoseconds retry_in);
-  void on_success() { *this = {}; }
+  void on_success() {
+    count_ = 0;
+    condition_.reset();
+  }
   int count() const { return count_; }
 
  private:
+  condition_table* table_ = &process_conditions();
   int count_ = 0;
   std::shared_ptr<const void> condition_;
 };

@@ -60,7 +60,7 @@ class event_state {
     return {
         // From the gateway.
         [this](m::FireEvent& fire) { return on_fire(fire); },
-        isolated(self_, &event_state::on_list),
+        isolated(self_, this, &event_state::on_list),
         [this](const m::CancelQuery& cancel) { on_cancel(cancel.ticket()); },
         // From the gossip_member.
         [this](const m::UserEvent& event) { on_event(event); },

@@ -95,11 +95,35 @@ node::parts::~parts() {
   static_cast<rpc_handles&>(rpc) = {};
   static_cast<server_handles&>(server) = {};
   members.pools = nullptr;
+  host.context.release_actors();
   host.join();
   local.release();
   server.raft_threads.reset();
   members.gossip.reset();
   host.release();
+}
+
+void node::parts::fill_context() {
+  auto& context = host.context;
+  context.system = host.system.get();
+  context.thread = host.threads.front().get();
+  context.datacenter = config.datacenter;
+  context.name = config.node_name;
+  context.id = data.id;
+  context.hold_timeout = config.performance.rpc_hold_timeout;
+  context.new_id = random_uuid;
+  context.facts = view.facts;
+  context.seen = view.seen;
+  context.access = security.access;
+  context.find_server = view.raft_peer_finder();
+  context.owner = &host.supervisor;
+  context.handlers = &host.handlers;
+  if (!config.server)
+    return;
+  context.state = &data.storage.machine->state();
+  context.leads = &view.leads;
+  context.watchers = &server.watchers;
+  context.catalog_followers = &server.catalog_followers;
 }
 
 result<void> node::parts::start(callbacks tell) {
@@ -111,6 +135,7 @@ result<void> node::parts::start(callbacks tell) {
   if (auto ruled = security.start_access(); !ruled)
     return ruled;
   host.start(config);
+  fill_context();
   api.open_grpc();
   if (auto started = members.start_gossip(); !started)
     return started;

@@ -20,6 +20,7 @@
 #include "actors/cluster_view/bootstrap_wait.hpp"
 #include "actors/cluster_view/leadership.hpp"
 #include "actors/cluster_view/node_directory.hpp"
+#include "actors/cluster_view/seen_state.hpp"
 #include "actors/kv_shard/interface.hpp"
 #include "actors/net/client_hello.hpp"
 #include "actors/peering/interface.hpp"
@@ -31,6 +32,7 @@
 #include "actors/rpc/transport/peer_links_actor.hpp"
 #include "actors/runtime/bell.hpp"
 #include "actors/runtime/io_thread.hpp"
+#include "actors/runtime/node_context.hpp"
 #include "actors/runtime/supervisor.hpp"
 #include "actors/telemetry/statsd_sink.hpp"
 #include "actors/wan_federator/wan_federator_actor.hpp"
@@ -72,17 +74,18 @@ template <class T>
 shared_latest<T> make_latest(std::shared_ptr<const T> first = nullptr) {
   return std::make_shared<actors::latest<T>>(std::move(first));
 }
-using find_raft_peer =
-    std::function<std::optional<actors::distant_raft_peer_actor>(const std::string& server_id)>;
+using find_raft_peer = decltype(actors::node_context::find_server);
 
 // What actors publish about the cluster, for any thread.
 struct cluster_view {
-  actors::leadership leads;
+  std::shared_ptr<actors::seen_state> seen{&actors::process_seen_state(), [](void*) {}};
+  actors::leadership leads{seen};
   std::shared_ptr<actors::link::link_directory> servers =
       std::make_shared<actors::link::link_directory>();
   // Of a server; empty until its pools were looked at.
   shared_latest<actors::wan::federation> datacenters =
       make_latest(std::make_shared<const actors::wan::federation>());
+  std::shared_ptr<actors::server_facts> facts{&actors::process_facts(), [](void*) {}};
   std::shared_ptr<actors::node_directory> nodes = std::make_shared<actors::node_directory>();
   shared_latest<actors::bootstrap_wait> bootstrap_wait = make_latest<actors::bootstrap_wait>();
 
@@ -166,6 +169,7 @@ struct actor_host {
   // Gossip and RPC links. It serves no client, so their load cannot delay a heartbeat.
   std::unique_ptr<actors::io_thread> control_thread;
   resource_plan plan;
+  actors::node_context context;  // it gains each handle when that actor has started
 
   void start(const agent_config& config);
   void set_cache_budget(const agent_config& config) const;
@@ -360,6 +364,7 @@ struct node::parts {
   ~parts();
 
   messages::result<void> start(callbacks tell);
+  void fill_context();
 
   agent_config config;
   cluster_view view;

@@ -165,6 +165,8 @@ void rpc_actors::start_routers() {
                                               *host.system, *host.threads[i], std::move(needs))));
   }
   caf::anon_send(lookups, routers.front());
+  host.context.router = routers.front();
+  host.context.waiting_router = own_routers.front();
 }
 
 // Other servers and client agents reach this one by its links from here on.

@@ -117,6 +117,8 @@ result<void> server_actors::start_raft() {
   if (!group)
     return group.error();
   raft = std::move(*group);
+  host.context.raft_peer = raft.peer;
+  host.context.state_machine = raft.state_machine;
   host.own(raft.state_machine);
   host.own(raft.log_writer);
   host.own(raft.peer);

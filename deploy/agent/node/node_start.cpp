@@ -49,6 +49,8 @@ result<void> membership::start_gossip() {
   if (!started)
     return started.error();
   gossip = std::move(*started);
+  host.context.pool = gossip->lan();
+  host.context.pool_members = counter();
   pools =
       host.own(actors::pools::spawn_pool_operator(*host.system, {.datacenter = config.datacenter,
                                                                  .lan = gossip->lan(),

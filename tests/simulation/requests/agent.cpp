@@ -45,7 +45,8 @@ std::string random_id() {
 
 agent::agent(universe& world, network& net, host at, std::filesystem::path data)
     : running(world), world_(world), at_(at), data_(std::move(data)) {
-  seen.reset(datacenter(), is_server() ? &leads : nullptr);
+  seen->reset(datacenter(), is_server() ? &leads : nullptr);
+  fill_context();
   if (is_server())
     start_raft();
   start_routers();
@@ -62,6 +63,22 @@ void agent::cancel(std::size_t router, std::uint64_t ticket) {
   running.run();
 }
 
+void agent::fill_context() {
+  node_.system = &running.actors();
+  node_.datacenter = datacenter();
+  node_.name = node_.id = name_of(at_);
+  node_.new_id = random_id;
+  node_.seen = seen;
+  node_.find_server = [this](const std::string& id) {
+    const auto found = links_->find({id});
+    return found ? std::optional(found->raft_peer) : std::nullopt;
+  };
+  for (std::size_t i = 0; i < process::io_threads; ++i)
+    handlers_.push_back(std::make_shared<actors::router::handler_table>());
+  node_.owner = &supervisor_;
+  node_.handlers = &handlers_;
+}
+
 void agent::start_raft() {
   directory_.emplace(checked(world_, storage::data_directory::open(data_)));
   const auto opened =
@@ -74,7 +91,11 @@ void agent::start_raft() {
                                   nullptr},
       actors::tokens::server_acl_options{
           .is_state_complete = [this] { return leads.is_complete(); }, .server = &leads});
-  access_ = access;
+  access_ = node_.access = access;
+  node_.state = &storage_.machine->state();
+  node_.leads = &leads;
+  node_.watchers = &watchers_;
+  node_.catalog_followers = &catalog_followers_;
   actors::raft::raft_group_needs needs;
   needs.threads = &running;
   needs.storage = storage_;
@@ -105,6 +126,8 @@ void agent::start_raft() {
   };
   needs.refetch = [this](const std::string& why) { world_.fail("a server refetches: " + why); };
   raft_ = checked(world_, actors::raft::spawn_raft_group(running.actors(), std::move(needs)));
+  node_.raft_peer = raft_.peer;
+  node_.state_machine = raft_.state_machine;
 }
 
 void agent::start_routers() {
@@ -119,8 +142,9 @@ void agent::start_routers() {
                                                       .threads = &running});
   for (std::size_t i = 0; i < process::io_threads; ++i) {
     actors::router::router_needs needs;
+    needs.handlers = handlers_[i];
     needs.datacenter = datacenter();
-    needs.seen = &seen;
+    needs.seen = seen.get();
     needs.random_seed = actors::random_seed();
     needs.new_id = random_id;
     needs.unix_now_ns = actors::unix_now_ns;
@@ -181,7 +205,7 @@ void agent::start_links(network& net) {
   needs.reserves_last_router = true;
   needs.raft_peer = raft_.peer;
   needs.random_seed = actors::random_seed();
-  needs.options.seen = &seen;
+  needs.options.seen = seen.get();
   needs.options.request_timeout = std::chrono::minutes{1};
   needs.options.greeting_timeout = std::chrono::seconds{10};
   needs.options.server = is_server() ? &leads : nullptr;

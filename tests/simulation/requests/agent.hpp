@@ -15,6 +15,7 @@
 #include "actors/rpc/router/router_actor.hpp"
 #include "actors/rpc/transport/link_directory.hpp"
 #include "actors/runtime/errors.hpp"
+#include "actors/runtime/node_context.hpp"
 #include "tests/simulation/requests/network.hpp"
 
 namespace troupe::simulation {
@@ -43,12 +44,13 @@ class agent {
   const std::filesystem::path& data() const { return data_; }
 
   process running;
-  actors::seen_state seen;
+  std::shared_ptr<actors::seen_state> seen = actors::make_seen_state();
   actors::leadership leads{seen};
 
  private:
   bool is_server() const { return at_ < servers || at_ == remote; }
   std::string datacenter() const { return at_ == remote ? "dc2" : "dc1"; }
+  void fill_context();
   void start_raft();
   void start_routers();
   void start_readers(actors::io_thread& home, actors::router::router_needs& needs);
@@ -65,6 +67,9 @@ class agent {
   actors::access_rules access_;
   std::shared_ptr<actors::link::link_directory> links_ =
       std::make_shared<actors::link::link_directory>();
+  std::vector<std::shared_ptr<actors::router::handler_table>> handlers_;
+  actors::supervisor supervisor_;
+  actors::node_context node_;
   std::vector<actors::router_actor> routers_;
   std::vector<caf::actor> others_;  // which would exit without a reference
   caf::event_based_actor* caller_ = nullptr;

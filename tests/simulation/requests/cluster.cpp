@@ -21,7 +21,7 @@ void cluster::trace_servers() {
     const auto& server = *agents_[at];
     const auto leader = server.leads.leader();
     const auto state = fmt::format("-- {}: leader [{}], relay [{}], {}", name_of(at),
-                                   leader ? *leader : "", server.seen.relay(),
+                                   leader ? *leader : "", server.seen->relay(),
                                    actors::is_outdated(server.leads) ? "outdated" : "current");
     if (std::exchange(traced_[at], state) != state)
       world_.trace(state);
