@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "actors/runtime/backoff.hpp"
 #include "messages/limits/kv.hpp"
 
 namespace troupe::actors::expiry {
@@ -65,9 +66,8 @@ bool expiry_core::failed(time_point now) {
 void expiry_core::one_answered(time_point now) {
   if (under_way_ == 0 || --under_way_ > 0)
     return;
-  retry_ = has_failed_ ? std::clamp<nanoseconds>(retry_ * 2, limits::key_end_retry_min,
-                                                 limits::key_end_retry_max)
-                       : nanoseconds{0};
+  constexpr backoff pauses{limits::key_end_retry_min, limits::key_end_retry_max};
+  retry_ = has_failed_ ? pauses.next(retry_) : nanoseconds{0};
   has_failed_ = false;
   due_ = now + retry_;
 }

@@ -6,26 +6,26 @@
 #include <vector>
 
 #include <caf/actor_clock.hpp>
-#include <caf/stateful_actor.hpp>
-#include <caf/typed_event_based_actor.hpp>
 
 #include "actors/authorization/own_request.hpp"
 #include "actors/cluster_view/state_changes.hpp"
+#include "actors/cluster_view/state_space.hpp"
 #include "actors/kv_shard/expiry_core.hpp"
 #include "actors/rpc/writes.hpp"
+#include "actors/runtime/actor_state.hpp"
 #include "actors/runtime/errors.hpp"
-#include "actors/runtime/next_tick.hpp"
-#include "actors/runtime/spawn_metered.hpp"
 #include "actors/telemetry/log.hpp"
 #include "messages/command.pb.h"
 #include "messages/go_compat/go_quote.hpp"
 #include "messages/kv/kv_change.hpp"
+#include "messages/limits.hpp"
 #include "messages/limits/kv.hpp"
 #include "storage/change_set.hpp"
 #include "storage/kv/read_kv.hpp"
 #include "storage/kv/tables.hpp"
 #include "storage/kv_history/tracking_rows.hpp"
 #include "storage/lmdb/checked_read.hpp"
+#include "storage/lmdb/environment.hpp"
 
 namespace troupe::actors::expiry {
 
@@ -34,33 +34,25 @@ namespace {
 // Above the hold timeout, after which the raft_peer answers a request without a leader.
 constexpr std::chrono::seconds answer_margin{3};
 
-class key_expirer_state {
+class key_expirer_state : public actor_state<key_expirer_actor> {
  public:
-  using pointer = key_expirer_actor::stateful_pointer<key_expirer_state>;
   static constexpr const char* name = "key_expirer";
 
-  explicit key_expirer_state(pointer self) : self_(self) {}
+  using actor_state::actor_state;
 
-  key_expirer_actor::behavior_type start(key_expirer_needs needs) {
-    needs_ = std::move(needs);
-    self_->send(needs_.state_machine, subscription_to({storage::topics::key_ends}));
-    self_->send(needs_.raft_peer, m::SubscribeToLeadership{});
+  key_expirer_actor::behavior_type start() {
+    self_->send(node_.state_machine, subscription_to({storage::topics::key_ends}));
+    self_->on_leadership([this] { on_leadership(); });
     return {
-        // From the raft_peer.
-        [this](const m::LeadershipChanged& change) { on_leadership(change); },
         // From the state machine.
         [this](const m::ChangeSet& change) { on_change(change); },
-        // From its own timer.
-        [this](const m::ExpiryTick&) { on_tick(); },
     };
   }
 
  private:
-  void on_leadership(const m::LeadershipChanged& change) {
-    if (change.is_leader() == core_.leads() && change.term() == term_)
-      return;
-    term_ = change.term();
-    if (change.is_leader())
+  void on_leadership() {
+    failures_.on_success();
+    if (self_->leads())
       core_.lead(now());
     else
       core_.follow();
@@ -76,26 +68,21 @@ class key_expirer_state {
     look_if_due();
   }
 
-  void on_tick() {
-    tick_.came(now());
-    look_if_due();
-  }
-
   void look_if_due() {
     if (core_.begin(now()))
       look();
-    tick_.send_at(self_, core_.next_look());
+    tick_.fire_by(core_.next_look());
   }
 
   void look() {
-    const auto unix_now = needs_.unix_now_ns();
+    const auto unix_now = node_.unix_now_ns();
     storage::ended_keys ended;
     std::int64_t trim_at = 0;
     std::vector<m::KvTrackingWrite> purges;
-    auto found = storage::checked_read(*needs_.state, [&](const auto& txn) {
+    auto found = storage::checked_read(*node_.state, [&](const auto& txn) {
       trim_at = storage::next_history_trim(txn);
       // Otherwise the delete of a tracked tree would free nothing.
-      if (needs_.space != nullptr && needs_.space->is_nearly_full())
+      if (node_.leads != nullptr && node_.leads->space().is_nearly_full())
         purges = storage::oversized_history_purges(txn);
       return storage::read_ended_keys(txn, unix_now, m::limits::key_ends_at_once);
     });
@@ -104,6 +91,7 @@ class key_expirer_state {
     } else {
       purges.clear();
       log::error("kv: failed to read expired keys: {}", found.error().detail);
+      failures_.on_failure("Deleting expired keys", found.error(), m::limits::key_end_retry_max);
       ended.next = unix_now + nanoseconds(m::limits::key_end_retry_max).count();
     }
     const bool trims = found && trim_at != 0 && trim_at <= unix_now;
@@ -146,39 +134,32 @@ class key_expirer_state {
     propose(std::move(proposal));
   }
 
-  // Answers to what an earlier leadership asked no longer count.
   void propose(m::Propose proposal) {
-    self_->request(needs_.raft_peer, needs_.hold_timeout + answer_margin, std::move(proposal))
-        .then(
-            [this, asked_in = term_](const m::CommandResult&) {
-              if (asked_in == term_)
-                core_.deleted(now());
-              look_if_due();
-            },
-            [this, asked_in = term_](const caf::error& why) {
-              if (asked_in != term_)
-                return;
-              if (core_.failed(now()))
-                log::warn("kv: failed to delete expired keys, will retry: {}", text_of(why));
-              look_if_due();
-            });
+    self_->request(node_.raft_peer, node_.hold_timeout + answer_margin, std::move(proposal))
+        .then(self_->in_term([this](const m::CommandResult&) {
+          core_.deleted(now());
+          failures_.on_success();
+          look_if_due();
+        }),
+              self_->in_term([this](const caf::error& why) {
+                if (core_.failed(now())) {
+                  log::warn("kv: failed to delete expired keys, will retry: {}", text_of(why));
+                  failures_.on_failure("Deleting expired keys", from_caf(why),
+                                       m::limits::key_end_retry_max);
+                }
+                look_if_due();
+              }));
   }
 
-  time_point now() const { return self_->clock().now(); }
-
-  pointer self_;
-  key_expirer_needs needs_;
   expiry_core core_;
-  std::uint64_t term_ = 0;
-  next_tick<m::ExpiryTick> tick_;
+  failure_streak failures_{*node_.conditions};
+  timer tick_{*self_, [this] { look_if_due(); }};
 };
 
 }  // namespace
 
-key_expirer_actor spawn_key_expirer(caf::actor_system& system, key_expirer_needs needs) {
-  return spawn_metered(system, [needs = std::move(needs)](key_expirer_state::pointer self) mutable {
-    return self->state.start(std::move(needs));
-  });
+key_expirer_actor start(const node_context& node) {
+  return node.own(spawn_state<key_expirer_state>(node));
 }
 
 }  // namespace troupe::actors::expiry

@@ -1,31 +1,13 @@
 // Deletes the keys of the store whose time is over, as the leader only (expiry_core): through the
 // log, each at the index that it had when its end had come. Whoever wrote it since keeps it.
+// It also trims KV history, and purges an oversized change while the state is nearly full.
 #pragma once
 
-#include <chrono>
-#include <cstdint>
-#include <functional>
-
-#include <caf/actor_system.hpp>
-
-#include "actors/cluster_view/state_space.hpp"
 #include "actors/kv_shard/interface.hpp"
-#include "actors/raft_peer/interface.hpp"
-#include "actors/rpc/hold_timeout.hpp"
-#include "messages/limits.hpp"
-#include "storage/lmdb/environment.hpp"
+#include "actors/runtime/node_context.hpp"
 
 namespace troupe::actors::expiry {
 
-struct key_expirer_needs {
-  const storage::environment* state = nullptr;  // outlives the actor
-  raft_peer_actor raft_peer;
-  state_machine_actor state_machine;
-  std::function<std::int64_t()> unix_now_ns;
-  const state_space* space = nullptr;  // outlives the actor; null: the state has no limit
-  std::chrono::nanoseconds hold_timeout = actors::hold_timeout();  // the raft_peer's
-};
-
-key_expirer_actor spawn_key_expirer(caf::actor_system& system, key_expirer_needs needs);
+key_expirer_actor start(const node_context& node);
 
 }  // namespace troupe::actors::expiry

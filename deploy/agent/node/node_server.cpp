@@ -129,11 +129,7 @@ result<void> server_actors::start_raft() {
                                                            .new_id = random_uuid,
                                                            .ttl_min = config.session_ttl_min,
                                                            .threads = raft_threads.get()})));
-  host.own(actors::expiry::spawn_key_expirer(*host.system, {.state = &data.storage.machine->state(),
-                                                            .raft_peer = raft.peer,
-                                                            .state_machine = raft.state_machine,
-                                                            .unix_now_ns = actors::unix_now_ns,
-                                                            .space = &view.leads.space()}));
+  actors::expiry::start(host.context);
   return {};
 }
 

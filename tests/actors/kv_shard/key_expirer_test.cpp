@@ -12,6 +12,7 @@
 #include "storage/change_set.hpp"
 #include "tests/storage/replica.hpp"
 #include "tests/support/played_actor.hpp"
+#include "tests/support/played_raft_peer.hpp"
 #include "tests/support/virtual_system.hpp"
 
 namespace troupe::actors::expiry {
@@ -38,10 +39,11 @@ class key_expirer : public ::testing::Test {
     });
     state_machine_ = world_.system.spawn(
         [] { return tests::played<state_machine_actor>([](const m::SubscribeToChanges&) {}); });
-    expirer_ = spawn_key_expirer(world_.system, {.state = &store_.machine().state(),
-                                                 .raft_peer = raft_,
-                                                 .state_machine = state_machine_,
-                                                 .unix_now_ns = [this] { return unix_now_ns(); }});
+    expirer_ = start({.system = &world_.system,
+                      .unix_now_ns = [this] { return unix_now_ns(); },
+                      .state = &store_.machine().state(),
+                      .raft_peer = tests::as_raft_peer(raft_),
+                      .state_machine = state_machine_});
     world_.run();
   }
   ~key_expirer() override {
@@ -72,10 +74,7 @@ class key_expirer : public ::testing::Test {
     world_.run();
   }
   void lead(bool leads, std::uint64_t term) {
-    m::LeadershipChanged change;
-    change.set_is_leader(leads);
-    change.set_term(term);
-    caf::anon_send(expirer_, std::move(change));
+    tests::send_leadership(expirer_, leads, term);
     world_.run();
   }
   std::vector<std::string> keys() const { return store_.keys(""); }
