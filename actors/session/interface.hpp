@@ -11,12 +11,8 @@ namespace troupe::actors {
 using session_keeper_actor =
     caf::typed_actor<caf::replies_to<m::SessionRenew>::with<m::Sessions>,
                      caf::replies_to<m::Propose>::with<m::CommandResult>,
-                     // From the raft_peer.
-                     caf::reacts_to<m::LeadershipChanged>,
                      // From the state machine: sessions that began or ended, locks that were lost.
-                     caf::reacts_to<m::ChangeSet>,
-                     // INTERNAL: a session's time is over, or a retry is due.
-                     caf::reacts_to<m::SessionTick>>;
+                     caf::reacts_to<m::ChangeSet>>;
 
 static_assert(are_told_who_asks<session_keeper_actor>);
 

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "actors/runtime/backoff.hpp"
 #include "messages/limits/session.hpp"
 
 namespace troupe::actors::session {
@@ -88,8 +89,8 @@ void session_core::end_failed(const std::string& id, time_point now) {
   if (at == sessions_.end() || !at->second.ending)
     return;
   auto& session = at->second;
-  session.retry = std::clamp<nanoseconds>(session.retry * 2, limits::session_destroy_retry_min,
-                                          limits::session_destroy_retry_max);
+  constexpr backoff pauses{limits::session_destroy_retry_min, limits::session_destroy_retry_max};
+  session.retry = pauses.next(session.retry);
   --ending_;
   session.ending = false;
   schedule(id, session, now + session.retry);

@@ -8,26 +8,24 @@
 #include <vector>
 
 #include <caf/actor_clock.hpp>
-#include <caf/stateful_actor.hpp>
-#include <caf/typed_event_based_actor.hpp>
 
 #include "actors/authorization/own_request.hpp"
 #include "actors/cluster_view/state_changes.hpp"
 #include "actors/rpc/writes.hpp"
+#include "actors/runtime/actor_state.hpp"
 #include "actors/runtime/errors.hpp"
-#include "actors/runtime/next_tick.hpp"
-#include "actors/runtime/pooled_actor.hpp"
-#include "actors/runtime/spawn_metered.hpp"
 #include "actors/session/requests.hpp"
 #include "actors/session/session_core.hpp"
 #include "actors/session/session_validation.hpp"
 #include "actors/telemetry/log.hpp"
+#include "actors/telemetry/metrics.hpp"
 #include "messages/command.pb.h"
 #include "messages/error_reason.hpp"
 #include "messages/go_compat/go_duration.hpp"
 #include "messages/go_compat/go_quote.hpp"
 #include "storage/change_set.hpp"
 #include "storage/lmdb/checked_read.hpp"
+#include "storage/lmdb/environment.hpp"
 #include "storage/session/read_session.hpp"
 #include "storage/session/tables.hpp"
 #include "storage/txn/read_txn.hpp"
@@ -47,33 +45,28 @@ nanoseconds ttl_of(const m::Session& session) {
   return ttl ? *ttl : nanoseconds{0};
 }
 
-class session_keeper_state {
+class session_keeper_state : public actor_state<session_keeper_actor> {
  public:
-  using pointer = session_keeper_actor::stateful_pointer<session_keeper_state>;
   static constexpr const char* name = "session_keeper";
 
-  explicit session_keeper_state(pointer self) : self_(self) {}
+  using actor_state::actor_state;
 
-  session_keeper_actor::behavior_type start(session_keeper_needs needs) {
-    needs_ = std::move(needs);
-    active_ = &needs_.metrics->gauge({"session_ttl.active"},
-                                     "Sessions with a TTL that the leader is tracking.");
-    invalidations_ = &needs_.metrics->sample(
+  session_keeper_actor::behavior_type start(const session_keeper_settings& settings) {
+    settings_ = settings;
+    active_ = &node_.metrics->gauge({"session_ttl.active"},
+                                    "Sessions with a TTL that the leader is tracking.");
+    invalidations_ = &node_.metrics->sample(
         {"session_ttl.invalidate"}, "Time to invalidate an expired session, in milliseconds.");
     renewals_ =
-        &needs_.metrics->sample({"session.renew"}, "Time to renew a session, in milliseconds.");
-    self_->send(needs_.state_machine, subscription_to({storage::topics::session_prefix}));
-    self_->send(needs_.raft_peer, m::SubscribeToLeadership{});
+        &node_.metrics->sample({"session.renew"}, "Time to renew a session, in milliseconds.");
+    self_->send(node_.state_machine, subscription_to({storage::topics::session_prefix}));
+    self_->on_leadership([this] { on_leadership(); });
     return {
         // From the router.
         [this](m::Propose& request) { return on_propose(request); },
         [this](const m::SessionRenew& request) { return on_renew(request.id()); },
-        // From the raft_peer.
-        [this](const m::LeadershipChanged& change) { on_leadership(change); },
         // From the state machine.
         [this](const m::ChangeSet& change) { on_change(change); },
-        // From its own timer.
-        [this](const m::SessionTick&) { on_tick(); },
     };
   }
 
@@ -96,12 +89,12 @@ class session_keeper_state {
     }
     if (command.has_session_create()) {
       auto& session = *command.mutable_session_create()->mutable_session();
-      if (const auto ttl = session_ttl(session.ttl(), needs_.ttl_min); !ttl)
+      if (const auto ttl = session_ttl(session.ttl(), settings_.ttl_min); !ttl)
         return to_caf(ttl.error());
       if (session.id().empty())
-        session.set_id(needs_.new_id());
+        session.set_id(node_.new_id());
     }
-    return self_->delegate(needs_.raft_peer, std::move(request));
+    return self_->delegate(node_.raft_peer, std::move(request));
   }
 
   void add_delayed_locks(const m::Txn& txn, m::TxnOutcome& refused) const {
@@ -119,7 +112,7 @@ class session_keeper_state {
     const auto reads_a_tree = [](const m::TxnOp& op) { return op.kv().verb() == "get-tree"; };
     if (std::none_of(txn.ops().begin(), txn.ops().end(), reads_a_tree))
       return {};
-    const auto read = storage::checked_read(*needs_.state, [&](const auto& state) {
+    const auto read = storage::checked_read(*node_.state, [&](const auto& state) {
       storage::refuse_large_trees(state, txn, refused);
       return true;
     });
@@ -135,7 +128,7 @@ class session_keeper_state {
     confirmation.set_leadership_only(true);
     const auto number = ++last_renewal_;
     const auto promise = renewing_[number] = self_->make_response_promise<m::Sessions>();
-    self_->request(needs_.raft_peer, needs_.hold_timeout + answer_margin, std::move(confirmation))
+    self_->request(node_.raft_peer, node_.hold_timeout + answer_margin, std::move(confirmation))
         .then(
             [this, id, number, since = now()](const m::ReadIndexReply&) {
               renewals_->add(now() - since);
@@ -152,7 +145,7 @@ class session_keeper_state {
   // A follower may already show a session that this server has yet to apply, as after a restore.
   // The router could not authorize the caller for it, so the sender must retry.
   void confirm_absence(const std::string& id, std::uint64_t number) {
-    self_->request(needs_.raft_peer, needs_.hold_timeout + answer_margin, m::ReadIndexQuery{})
+    self_->request(node_.raft_peer, node_.hold_timeout + answer_margin, m::ReadIndexQuery{})
         .then(
             [this, id, number](const m::ReadIndexReply&) {
               auto found = renewed(id);
@@ -194,14 +187,12 @@ class session_keeper_state {
 
   // -- what sessions there are -------------------------------------------------------
 
-  void on_leadership(const m::LeadershipChanged& change) {
-    if (change.is_leader() == core_.leads() && change.term() == term_)
-      return;
-    term_ = change.term();
+  void on_leadership() {
+    failures_.on_success();
     // They may be waiting for a stalled disk, while the next leader could respond.
     while (core_.leads() && !renewing_.empty())
       end_renewal(renewing_.begin()->first, m::failure{m::errc::not_leader, ""});
-    if (change.is_leader())
+    if (self_->leads())
       core_.lead({}, now());
     else
       core_.follow();
@@ -241,7 +232,7 @@ class session_keeper_state {
     reload_due_ = time_point::max();
     if (!core_.leads())
       return;
-    const auto stored = storage::checked_read(*needs_.state, [](const auto& txn) {
+    const auto stored = storage::checked_read(*node_.state, [](const auto& txn) {
       m::Sessions sessions;
       storage::read_sessions(txn, sessions);
       return sessions;
@@ -254,22 +245,23 @@ class session_keeper_state {
         all.push_back({session.id(), ttl});
     }
     core_.replaced(all, now());
+    failures_.on_success();
   }
 
   void reload_later(const m::failure& why) {
     log::error("sessions: failed to read sessions, will retry: {}", why.detail);
+    failures_.on_failure("Reading sessions", why, reload_retry_interval);
     reload_due_ = std::min(reload_due_, now() + reload_retry_interval);
   }
 
   m::result<std::optional<m::Session>> read_session(const std::string& id) const {
-    return storage::checked_read(*needs_.state,
+    return storage::checked_read(*node_.state,
                                  [&](const auto& txn) { return storage::find_session(txn, id); });
   }
 
   // -- time ------------------------------------------------------------------------
 
   void on_tick() {
-    tick_.came(now());
     if (reload_due_ <= now())
       reload();
     core_.forget_past_delays(now());
@@ -283,11 +275,12 @@ class session_keeper_state {
     auto& command = *proposal.mutable_command()->mutable_session_destroy();
     command.set_id(id);
     command.set_is_expired(true);
-    proposal.set_only_in_term(term_);  // another leader may have renewed it since
-    self_->request(needs_.raft_peer, needs_.hold_timeout + answer_margin, std::move(proposal))
+    proposal.set_only_in_term(self_->term());  // another leader may have renewed it since
+    self_->request(node_.raft_peer, node_.hold_timeout + answer_margin, std::move(proposal))
         .then(
             [this, id, since = now()](const m::CommandResult&) {
               invalidations_->add(now() - since);
+              failures_.on_success();
               core_.ended(id);
               schedule_tick();
             },
@@ -295,42 +288,39 @@ class session_keeper_state {
               log::warn("sessions: failed to invalidate expired session {}, will retry: {}", id,
                         text_of(why));
               core_.end_failed(id, now());
+              if (core_.leads())
+                failures_.on_failure("Invalidating expired sessions", from_caf(why),
+                                     m::limits::session_destroy_retry_max);
               schedule_tick();
             });
   }
 
-  time_point now() const { return self_->clock().now(); }
-
   void schedule_tick() {
     active_->set(static_cast<double>(core_.counted()));
     if (const auto next = core_.next_deadline())
-      tick_.send_at(self_, *next);
-    tick_.send_at(self_, reload_due_);
+      tick_.fire_by(*next);
+    tick_.fire_by(reload_due_);
   }
 
-  pointer self_;
-  session_keeper_needs needs_;
+  session_keeper_settings settings_;
   session_core core_;
   gauge_metric* active_ = nullptr;
   sample_metric* invalidations_ = nullptr;
   sample_metric* renewals_ = nullptr;
   std::map<std::uint64_t, caf::typed_response_promise<m::Sessions>> renewing_;
   std::uint64_t last_renewal_ = 0;
-  std::uint64_t term_ = 0;
+  failure_streak failures_{*node_.conditions};
   time_point reload_due_ = time_point::max();  // after a failed read
-  next_tick<m::SessionTick> tick_;
+  timer tick_{*self_, [this] { on_tick(); }};
 };
 
 }  // namespace
 
-session_keeper_actor spawn_session_keeper(caf::actor_system& system, session_keeper_needs needs) {
-  auto* const threads = needs.threads;
-  auto body = [needs = std::move(needs)](session_keeper_state::pointer self) mutable {
-    return self->state.start(std::move(needs));
-  };
-  if (threads == nullptr)
-    return spawn_metered(system, std::move(body));
-  return spawn_on<session_keeper_actor, session_keeper_state>(system, *threads, std::move(body));
+session_keeper_actor start(const node_context& node, const session_keeper_settings& settings) {
+  return node.serve<answerer::session_keeper>(
+      settings.threads == nullptr
+          ? spawn_state<session_keeper_state>(node, settings)
+          : spawn_state_on<session_keeper_state>(*settings.threads, node, settings));
 }
 
 }  // namespace troupe::actors::session

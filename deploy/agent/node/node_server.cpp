@@ -122,13 +122,7 @@ result<void> server_actors::start_raft() {
   host.own(raft.state_machine);
   host.own(raft.log_writer);
   host.own(raft.peer);
-  host.add_handler<actors::answerer::session_keeper>(host.own(
-      actors::session::spawn_session_keeper(*host.system, {.state = &data.storage.machine->state(),
-                                                           .raft_peer = raft.peer,
-                                                           .state_machine = raft.state_machine,
-                                                           .new_id = random_uuid,
-                                                           .ttl_min = config.session_ttl_min,
-                                                           .threads = raft_threads.get()})));
+  actors::session::start(host.context, {config.session_ttl_min, raft_threads.get()});
   actors::expiry::start(host.context);
   return {};
 }

@@ -10,6 +10,7 @@
 #include "actors/session/session_keeper_actor.hpp"
 #include "tests/storage/replica.hpp"
 #include "tests/support/played_actor.hpp"
+#include "tests/support/played_raft_peer.hpp"
 #include "tests/support/virtual_system.hpp"
 
 namespace troupe::actors::session {
@@ -26,17 +27,17 @@ TEST(session_keeper, waits_for_a_leader_as_long_as_it_was_configured) {
           waiting = self->make_response_promise<m::ReadIndexReply>();
           return *waiting;
         },
-        [&waiting](const m::RaftTick&) {
+        [&waiting](const m::RaftMessage&) {
           waiting->deliver(to_caf({m::errc::no_leader, "No cluster leader"}));
         });
   });
   const auto state_machine = world.system.spawn(
       [] { return tests::played<state_machine_actor>([](const m::SubscribeToChanges&) {}); });
-  session_keeper_needs needs;
-  needs.raft_peer = raft;
-  needs.state_machine = state_machine;
-  needs.hold_timeout = 1min;
-  const auto keeper = spawn_session_keeper(world.system, needs);
+  node_context node{&world.system};
+  node.raft_peer = tests::as_raft_peer(raft);
+  node.state_machine = state_machine;
+  node.hold_timeout = 1min;
+  const auto keeper = start(node, {});
 
   std::string answered;
   const auto asking = world.system.spawn([&](caf::event_based_actor* self) {
@@ -48,7 +49,7 @@ TEST(session_keeper, waits_for_a_leader_as_long_as_it_was_configured) {
   world.advance(59s);
   EXPECT_EQ(answered, "");
   ASSERT_TRUE(waiting);
-  caf::anon_send(raft, m::RaftTick{});
+  caf::anon_send(raft, m::RaftMessage{});
   world.run();
   EXPECT_EQ(answered, "No cluster leader");
 
@@ -77,20 +78,18 @@ TEST(session_keeper, a_renewal_counts_on_arrival_even_if_it_is_never_confirmed) 
 
   tests::virtual_system world;
   int destroyed = 0;
-  session_keeper_needs needs;
-  needs.state = &stored.machine().state();
-  needs.raft_peer = world.system.spawn([&destroyed] {
+  node_context node{&world.system};
+  node.state = &stored.machine().state();
+  node.raft_peer = tests::as_raft_peer(world.system.spawn([&destroyed] {
     return tests::played<raft_peer_actor>([&destroyed](const m::Propose&) {
       ++destroyed;
       return m::CommandResult{};
     });
-  });
-  needs.state_machine = world.system.spawn(
+  }));
+  node.state_machine = world.system.spawn(
       [] { return tests::played<state_machine_actor>([](const m::SubscribeToChanges&) {}); });
-  const auto keeper = spawn_session_keeper(world.system, needs);
-  m::LeadershipChanged elected;
-  elected.set_is_leader(true);
-  caf::anon_send(keeper, elected);
+  const auto keeper = start(node, {});
+  tests::send_leadership(keeper, true);
   world.run();
   world.advance(15s);
   caf::anon_send(keeper, renewal);
@@ -101,8 +100,8 @@ TEST(session_keeper, a_renewal_counts_on_arrival_even_if_it_is_never_confirmed) 
   EXPECT_EQ(destroyed, 1);
 
   caf::anon_send_exit(keeper, caf::exit_reason::user_shutdown);
-  caf::anon_send_exit(needs.raft_peer, caf::exit_reason::user_shutdown);
-  caf::anon_send_exit(needs.state_machine, caf::exit_reason::user_shutdown);
+  caf::anon_send_exit(node.raft_peer, caf::exit_reason::user_shutdown);
+  caf::anon_send_exit(node.state_machine, caf::exit_reason::user_shutdown);
   world.run();
 }
 

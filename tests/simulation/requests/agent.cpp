@@ -131,15 +131,8 @@ void agent::start_raft() {
 }
 
 void agent::start_routers() {
-  actors::session_keeper_actor sessions;
   if (is_server())
-    sessions = actors::session::spawn_session_keeper(running.actors(),
-                                                     {.state = &storage_.machine->state(),
-                                                      .raft_peer = raft_.peer,
-                                                      .state_machine = raft_.state_machine,
-                                                      .new_id = random_id,
-                                                      .ttl_min = 1s,
-                                                      .threads = &running});
+    actors::session::start(node_, {.ttl_min = 1s, .threads = &running});
   for (std::size_t i = 0; i < process::io_threads; ++i) {
     actors::router::router_needs needs;
     needs.handlers = handlers_[i];
@@ -160,7 +153,6 @@ void agent::start_routers() {
     if (at_ == remote)
       needs.others.of = [](const std::string&) { return std::optional(servers_of_dc1()); };
     if (is_server()) {
-      needs.handlers->add<actors::answerer::session_keeper>(sessions);
       needs.searches_for_relays = i == 0;
       start_readers(running.thread(i), needs);
       continue;
