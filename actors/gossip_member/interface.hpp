@@ -74,9 +74,7 @@ using event_actor = caf::typed_actor<caf::replies_to<m::FireEvent>::with<m::Agen
 
 // Gathers what nodes say of where they are, and puts it into the log a batch at a time.
 using coordinate_batcher_actor =
-    caf::typed_actor<caf::replies_to<m::UpdateCoordinate>::with<m::Done>,
-                     // INTERNAL: the next batch is due.
-                     caf::reacts_to<m::CoordinateTick>>;
+    caf::typed_actor<caf::replies_to<m::UpdateCoordinate>::with<m::Done>>;
 
 // Tells the catalog, now and then, where this node is.
 using coordinate_sender_actor = caf::typed_actor<

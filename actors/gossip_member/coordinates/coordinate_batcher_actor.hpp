@@ -3,22 +3,12 @@
 // node says it again.
 #pragma once
 
-#include <chrono>
-
-#include <caf/actor_system.hpp>
-
 #include "actors/gossip_member/interface.hpp"
-#include "actors/raft_peer/interface.hpp"
+#include "actors/runtime/node_context.hpp"
 #include "messages/limits/coordinates.hpp"
 
 namespace troupe::actors::coordinates {
 
-struct coordinate_batcher_needs {
-  raft_peer_actor raft_peer;
-  std::chrono::nanoseconds interval = m::limits::coordinate_batch_interval;
-};
-
-coordinate_batcher_actor spawn_coordinate_batcher(caf::actor_system& system,
-                                                  coordinate_batcher_needs needs);
+coordinate_batcher_actor start_batcher(const node_context& node);
 
 }  // namespace troupe::actors::coordinates

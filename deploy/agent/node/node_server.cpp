@@ -128,8 +128,7 @@ result<void> server_actors::start_raft() {
 }
 
 void server_actors::start_readers() {
-  host.add_handler<actors::answerer::coordinates>(host.own(
-      actors::coordinates::spawn_coordinate_batcher(*host.system, {.raft_peer = raft.peer})));
+  actors::coordinates::start_batcher(host.context);
   const auto overviews = std::make_shared<actors::reads::kept_overviews>();
   const auto lists = std::make_shared<actors::reads::list_cache>();
   actors::reads::sweep_periodically(*host.threads.front(), lists, data.storage.machine->state());
