@@ -76,11 +76,6 @@ using event_actor = caf::typed_actor<caf::replies_to<m::FireEvent>::with<m::Agen
 using coordinate_batcher_actor =
     caf::typed_actor<caf::replies_to<m::UpdateCoordinate>::with<m::Done>>;
 
-// Tells the catalog, now and then, where this node is.
-using coordinate_sender_actor = caf::typed_actor<
-    // INTERNAL: it is time to.
-    caf::reacts_to<m::CoordinateTick>>;
-
 static_assert(are_told_who_asks<pool_operator_actor, event_actor, coordinate_batcher_actor,
                                 node_excluder_actor>);
 

@@ -151,14 +151,7 @@ void agent_actors::start_leaves() {
 // What this node tells of itself.
 result<void> agent_actors::start_self() {
   if (!config.disable_coordinates)
-    host.own(actors::coordinates::spawn_coordinate_sender(
-        *host.system,
-        {.node = config.node_name,
-         .lan = members.gossip->lan(),
-         .router = rpc.own_routers.front(),
-         .pool_members = [pools_of_it =
-                              members.gossip.get()] { return pools_of_it->lan_members(); },
-         .random_seed = actors::random_seed()}));
+    actors::coordinates::start_sender(host.context);
   actors::agent_self_needs needs{self_description(config, data.id), server.raft.peer, registry,
                                  members.gossip->lan(), members.gossip->wan()};
   if (auto given = give_telemetry(needs); !given)

@@ -10,6 +10,7 @@
 #include "actors/rpc/writes.hpp"
 #include "messages/command.pb.h"
 #include "tests/support/played_actor.hpp"
+#include "tests/support/played_raft_peer.hpp"
 #include "tests/support/virtual_system.hpp"
 
 namespace troupe::actors::coordinates {
@@ -89,7 +90,7 @@ class coordinate_actors : public testing::Test {
         return m::CommandResult();
       });
     });
-    batcher_ = spawn_coordinate_batcher(world_.system, {.raft_peer = raft_, .interval = 5s});
+    batcher_ = start_batcher({.system = &world_.system, .raft_peer = tests::as_raft_peer(raft_)});
     router_ = world_.system.spawn([this] {
       return tests::played<router_actor>([this](const m::UpdateCoordinate& update) {
         updates_.push_back(update);
@@ -122,11 +123,12 @@ class coordinate_actors : public testing::Test {
     world_.run();
   }
   void start_sender() {
-    sender_ = spawn_coordinate_sender(world_.system, {.node = "n1",
-                                                      .lan = pool_,
-                                                      .router = router_,
-                                                      .pool_members = [] { return std::size_t{3}; },
-                                                      .random_seed = 7});
+    sender_ = coordinates::start_sender({.system = &world_.system,
+                                         .name = "n1",
+                                         .random_seed = [] { return 7; },
+                                         .waiting_router = router_,
+                                         .pool = pool_,
+                                         .pool_members = [] { return std::size_t{3}; }});
     world_.run();
   }
 
@@ -138,7 +140,7 @@ class coordinate_actors : public testing::Test {
   coordinate_batcher_actor batcher_;
   router_actor router_;
   gossip_member_actor pool_;
-  coordinate_sender_actor sender_;
+  background_actor sender_;
 };
 
 TEST_F(coordinate_actors, the_first_goes_at_once_and_the_rest_in_one_entry_an_interval_later) {
