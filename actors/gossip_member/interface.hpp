@@ -46,10 +46,8 @@ using gossip_member_actor = caf::typed_actor<
 // On the leader, excludes the instances of unresponsive nodes from discovery.
 using node_excluder_actor =
     caf::typed_actor<caf::replies_to<m::ObserverReport>::with<m::Done>,
-                     caf::reacts_to<m::LeadershipChanged>, caf::reacts_to<m::MemberEvent>,
-                     caf::reacts_to<m::ChangeSet>, caf::reacts_to<m::ExclusionSettings>,
-                     // INTERNAL: a decision or a retry is due.
-                     caf::reacts_to<m::ExclusionTick>>;
+                     caf::reacts_to<m::MemberEvent>, caf::reacts_to<m::ChangeSet>,
+                     caf::reacts_to<m::ExclusionSettings>>;
 
 // What concerns more than one pool, or a pool from outside: joins and forced leaves by an operator,
 // the keyrings, the map of all datacenters.

@@ -4,16 +4,13 @@
 #include <utility>
 
 #include <caf/actor_clock.hpp>
-#include <caf/stateful_actor.hpp>
-#include <caf/typed_event_based_actor.hpp>
 
 #include "actors/authorization/own_request.hpp"
 #include "actors/cluster_view/state_changes.hpp"
 #include "actors/gossip_member/exclusion/verdict_core.hpp"
 #include "actors/rpc/writes.hpp"
+#include "actors/runtime/actor_state.hpp"
 #include "actors/runtime/errors.hpp"
-#include "actors/runtime/next_tick.hpp"
-#include "actors/runtime/spawn_metered.hpp"
 #include "actors/telemetry/log.hpp"
 #include "actors/telemetry/metrics.hpp"
 #include "messages/cluster/feature_level.hpp"
@@ -23,6 +20,7 @@
 #include "storage/catalog/tables.hpp"
 #include "storage/config_entry/topics.hpp"
 #include "storage/lmdb/checked_read.hpp"
+#include "storage/lmdb/environment.hpp"
 #include "storage/meta.hpp"
 #include "storage/prepared_query/tables.hpp"
 
@@ -50,46 +48,43 @@ std::string explanation(const verdict& of) {
          " To end that now, deregister this check from the catalog.";
 }
 
-class node_excluder_state {
+class node_excluder_state : public actor_state<node_excluder_actor> {
  public:
-  using pointer = node_excluder_actor::stateful_pointer<node_excluder_state>;
   static constexpr const char* name = "node_excluder";
 
-  explicit node_excluder_state(pointer self) : self_(self) {}
+  using actor_state::actor_state;
 
-  node_excluder_actor::behavior_type start(node_excluder_needs needs) {
-    needs_ = std::move(needs);
-    self_->send(needs_.raft_peer, m::SubscribeToLeadership{});
-    self_->send(needs_.state_machine, subscription_to_everything());
+  node_excluder_actor::behavior_type start(std::optional<m::exclusion_timing> timing) {
+    timing_ = timing;
+    self_->on_leadership([this] { on_leadership(); });
+    self_->send(node_.state_machine, subscription_to_everything());
     apply_timing();
     return {
         [this](const m::ObserverReport& report) { return on_report(report); },
-        [this](const m::LeadershipChanged& change) { on_leadership(change); },
         [this](const m::MemberEvent& event) { on_members(event); },
         [this](const m::ChangeSet& change) { on_change(change); },
         [this](const m::ExclusionSettings& settings) { on_settings(settings); },
-        [this](const m::ExclusionTick&) { on_tick(); },
     };
   }
 
  private:
   void apply_timing() {
-    if (!needs_.timing)
+    if (!timing_)
       return core_.reset();
-    core_.set_timing(*needs_.timing);
+    core_.set_timing(*timing_);
     if (std::exchange(was_enabled_, true))
       return;
-    self_->send(needs_.pool, m::SubscribeToMembers{});
+    self_->send(node_.pool, m::SubscribeToMembers{});
     self_->send(
-        needs_.state_machine,
+        node_.state_machine,
         subscription_to({storage::topics::checks, storage::topics::services,
                          storage::topics::config_entries, storage::topics::prepared_queries}));
   }
 
   void on_settings(const m::ExclusionSettings& settings) {
-    needs_.timing = m::timing_in(settings);
+    timing_ = m::timing_in(settings);
     apply_timing();
-    must_adopt_ = must_adopt_ && needs_.timing;
+    must_adopt_ = must_adopt_ && timing_;
     is_outdated_ = true;
     advance();
   }
@@ -105,9 +100,9 @@ class node_excluder_state {
 
   // An older leader would never remove the exclusions.
   m::result<void> check_enabled() const {
-    if (!needs_.timing)
+    if (!timing_)
       return m::failure{m::errc::failed, "exclude_unresponsive_nodes is off on the leader"};
-    const auto format = storage::checked_read(*needs_.state, [](const auto& txn) {
+    const auto format = storage::checked_read(*node_.state, [](const auto& txn) {
       return storage::meta_number(txn, storage::meta_rows::format);
     });
     if (!format)
@@ -117,15 +112,13 @@ class node_excluder_state {
     return {};
   }
 
-  void on_leadership(const m::LeadershipChanged& change) {
-    const auto term = change.is_leader() ? change.term() : 0;
-    if (std::exchange(term_, term) == term)
-      return;
+  void on_leadership() {
+    failures_.on_success();
     core_.reset();
     publish({});
     standing_.clear();
     ended_.clear();
-    must_adopt_ = needs_.timing.has_value();
+    must_adopt_ = timing_.has_value();
     is_outdated_ = true;
     advance();
   }
@@ -145,22 +138,17 @@ class node_excluder_state {
     advance();
   }
 
-  void on_tick() {
-    tick_.came(now());
-    advance();
-  }
-
   void advance() {
-    if (term_ == 0)
+    if (!self_->leads())
       return;
     if (!core_.is_idle() && now() >= next_decision_)
       decide();
     if (is_outdated_ && !is_waiting_ && now() >= next_plan_)
       update_catalog();
     if (!core_.is_idle())
-      tick_.send_at(self_, next_decision_);
+      tick_.fire_by(next_decision_);
     if (is_outdated_ && !is_waiting_)
-      tick_.send_at(self_, next_plan_);
+      tick_.fire_by(next_plan_);
   }
 
   void decide() {
@@ -182,8 +170,8 @@ class node_excluder_state {
 
   // A new leader has yet to apply its predecessor's last writes.
   void await_state() {
-    send_to_raft<m::ReadIndexReply>(m::ReadIndexQuery{},
-                                    [this, term = term_](const auto&) { applied_term_ = term; });
+    send_to_raft<m::ReadIndexReply>(
+        m::ReadIndexQuery{}, [this, term = self_->term()](const auto&) { applied_term_ = term; });
   }
 
   storage::exclusion_plan plan_changes(const storage::transaction& txn) {
@@ -204,10 +192,10 @@ class node_excluder_state {
   }
 
   void update_catalog() {
-    if (applied_term_ != term_)
+    if (applied_term_ != self_->term())
       return await_state();
     const auto began = now();
-    auto plan = storage::checked_read(*needs_.state, [&](const auto& txn) {
+    auto plan = storage::checked_read(*node_.state, [&](const auto& txn) {
       if (must_adopt_) {
         for (const auto& check : storage::read_exclusions(txn))
           core_.adopt(check.node(), began);
@@ -224,6 +212,8 @@ class node_excluder_state {
     is_outdated_ = !plan->changes.ops().empty();
     if (is_outdated_)
       write(std::move(plan->changes));
+    else
+      failures_.on_success();
   }
 
   void write(m::Txn changes) {
@@ -248,7 +238,7 @@ class node_excluder_state {
   template <class Response, class Request, class Then>
   void send_to_raft(Request request, Then then) {
     is_waiting_ = true;
-    self_->request(needs_.raft_peer, caf::infinite, std::move(request))
+    self_->request(node_.raft_peer, caf::infinite, std::move(request))
         .then(
             [this, then](const Response& response) {
               is_waiting_ = false;
@@ -263,8 +253,10 @@ class node_excluder_state {
   }
 
   void retry_later(const std::string& why) {
-    if (term_ != 0 && (applied_term_ == term_ || !core_.verdicts().empty()))
+    if (self_->leads() && (applied_term_ == self_->term() || !core_.verdicts().empty())) {
       log::warn("exclusion: failed to update the catalog, will retry: {}", why);
+      failures_.on_failure("Excluding unresponsive nodes", {m::errc::failed, why}, retry_delay);
+    }
     next_plan_ = now() + retry_delay;
   }
 
@@ -276,7 +268,7 @@ class node_excluder_state {
           plan.retained);
     if (!was_enabled_)
       return;
-    auto& all = process_metrics();
+    auto& all = *node_.metrics;
     all.gauge({"exclusion.nodes", {}}, "Unresponsive nodes; 0 on followers.")
         .set(static_cast<double>(core_.verdicts().size()));
     all.gauge({"exclusion.instances.excluded", {}},
@@ -287,12 +279,9 @@ class node_excluder_state {
         .set(static_cast<double>(plan.retained));
   }
 
-  time_point now() const { return self_->clock().now(); }
-
-  pointer self_;
-  node_excluder_needs needs_;
+  std::optional<m::exclusion_timing> timing_;
   verdict_core core_{m::exclusion_timing{}};
-  std::uint64_t term_ = 0;  // 0: this server does not lead
+  failure_streak failures_{*node_.conditions};
   std::uint64_t applied_term_ = 0;
   // Keys of checks. One that disappears was deregistered, and stays so until the verdict ends.
   std::set<std::string> standing_;
@@ -305,16 +294,13 @@ class node_excluder_state {
   std::size_t retained_ = 0;
   time_point next_decision_;
   time_point next_plan_;
-  next_tick<m::ExclusionTick> tick_;
+  timer tick_{*self_, [this] { advance(); }};
 };
 
 }  // namespace
 
-node_excluder_actor spawn_node_excluder(caf::actor_system& system, node_excluder_needs needs) {
-  return spawn_metered(system,
-                       [needs = std::move(needs)](node_excluder_state::pointer self) mutable {
-                         return self->state.start(std::move(needs));
-                       });
+node_excluder_actor start(const node_context& node, std::optional<m::exclusion_timing> timing) {
+  return node.serve<answerer::node_excluder>(spawn_state<node_excluder_state>(node, timing));
 }
 
 }  // namespace troupe::actors::gossip::exclusion

@@ -4,24 +4,14 @@
 
 #include <optional>
 
-#include <caf/fwd.hpp>
-
 #include "actors/gossip_member/interface.hpp"
-#include "actors/raft_peer/interface.hpp"
+#include "actors/runtime/node_context.hpp"
 #include "messages/gossip/exclusion_timing.hpp"
-#include "storage/lmdb/environment.hpp"
 
 namespace troupe::actors::gossip::exclusion {
 
-struct node_excluder_needs {
-  // Unset: the setting is off, and it only removes another leader's exclusions.
-  std::optional<messages::exclusion_timing> timing;
-  const storage::environment* state = nullptr;
-  raft_peer_actor raft_peer;
-  state_machine_actor state_machine;
-  gossip_member_actor pool;
-};
-
-node_excluder_actor spawn_node_excluder(caf::actor_system& system, node_excluder_needs needs);
+// Without a timing the setting is off, and it only removes another leader's exclusions.
+node_excluder_actor start(const node_context& node,
+                          std::optional<messages::exclusion_timing> timing);
 
 }  // namespace troupe::actors::gossip::exclusion

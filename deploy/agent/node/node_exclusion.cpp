@@ -10,14 +10,9 @@
 namespace troupe::agent {
 
 void server_actors::start_node_excluder() {
-  excluder = host.own(actors::gossip::exclusion::spawn_node_excluder(
-      *host.system, {.timing = config.exclude_unresponsive_nodes ? std::optional(config.exclusion())
-                                                                 : std::nullopt,
-                     .state = &data.storage.machine->state(),
-                     .raft_peer = raft.peer,
-                     .state_machine = raft.state_machine,
-                     .pool = members.gossip->lan()}));
-  host.add_handler<actors::answerer::node_excluder>(excluder);
+  excluder = actors::gossip::exclusion::start(host.context, config.exclude_unresponsive_nodes
+                                                                ? std::optional(config.exclusion())
+                                                                : std::nullopt);
 }
 
 void membership::start_observer(const actors::router_actor& router) {
