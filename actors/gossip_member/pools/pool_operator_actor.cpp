@@ -4,15 +4,12 @@
 #include <utility>
 #include <vector>
 
-#include <caf/stateful_actor.hpp>
-#include <caf/typed_event_based_actor.hpp>
-
 #include "actors/authorization/authorize.hpp"
 #include "actors/authorization/own_request.hpp"
 #include "actors/gossip_member/pools/pool_reports.hpp"
 #include "actors/gossip_member/requests.hpp"
+#include "actors/runtime/actor_state.hpp"
 #include "actors/runtime/errors.hpp"
-#include "actors/runtime/spawn_metered.hpp"
 #include "messages/limits/gossip.hpp"
 
 namespace troupe::actors::pools {
@@ -29,15 +26,14 @@ constexpr auto keyring_timeout = m::limits::query_timeout_max + local_timeout;
 // Of a join; the member gives each address a time of its own.
 constexpr std::chrono::minutes join_timeout{5};
 
-class pool_operator_state {
+class pool_operator_state : public actor_state<pool_operator_actor> {
  public:
-  using pointer = pool_operator_actor::stateful_pointer<pool_operator_state>;
   static constexpr const char* name = "pool_operator";
 
-  explicit pool_operator_state(pointer self) : self_(self) {}
+  using actor_state::actor_state;
 
-  pool_operator_actor::behavior_type start(pool_operator_needs needs) {
-    needs_ = std::move(needs);
+  pool_operator_actor::behavior_type start(gossip_member_actor wan) {
+    wan_ = std::move(wan);
     return {
         // From the gateway.
         [this](m::JoinPool& join) { return on_join(join); },
@@ -58,13 +54,13 @@ class pool_operator_state {
 
   caf::result<m::PoolJoined> on_join(m::JoinPool& join) {
     if (auto allowed =
-            authorize(needs_.access, join.context(), resource::agent, needs_.node, access::write);
+            authorize(node_.access, join.context(), resource::agent, node_.name, access::write);
         !allowed)
       return to_caf(allowed.error());
-    if (join.wan() && !needs_.wan)
+    if (join.wan() && !wan_)
       return only_servers("join WAN cluster");
     auto promise = self_->make_response_promise<m::PoolJoined>();
-    self_->request(join.wan() ? needs_.wan : needs_.lan, join_timeout, std::move(join))
+    self_->request(join.wan() ? wan_ : node_.pool, join_timeout, std::move(join))
         .then([promise](const m::PoolJoined& joined) mutable { promise.deliver(joined); },
               [promise](const caf::error& why) mutable { promise.deliver(why); });
     return promise;
@@ -82,19 +78,19 @@ class pool_operator_state {
 
   caf::result<m::Done> on_force_leave(const m::ForceLeave& order) {
     if (auto allowed =
-            authorize(needs_.access, order.context(), resource::operator_, {}, access::write);
+            authorize(node_.access, order.context(), resource::operator_, {}, access::write);
         !allowed)
       return to_caf(allowed.error());
-    if (order.wan() && !needs_.wan)
+    if (order.wan() && !wan_)
       return only_servers("force-leave a node from the WAN cluster");
     leave one{order, {}, false, self_->make_response_promise<m::Done>()};
     // Last one first. A server that failed did so in both pools.
     if (order.wan()) {
-      one.at = {{needs_.wan, order.node()}};
+      one.at = {{wan_, order.node()}};
     } else {
-      if (needs_.wan)
-        one.at.emplace_back(needs_.wan, order.node() + "." + needs_.datacenter);
-      one.at.emplace_back(needs_.lan, order.node());
+      if (wan_)
+        one.at.emplace_back(wan_, order.node() + "." + node_.datacenter);
+      one.at.emplace_back(node_.pool, order.node());
     }
     auto promise = one.promise;
     look_in_next_pool(std::move(one));
@@ -154,11 +150,11 @@ class pool_operator_state {
       return to_caf(
           {errc::failed, "argument error: LocalOnly can only be used for List operations"});
     keyring_round round{operation,
-                        {{.wan = false, .datacenter = needs_.datacenter}},
+                        {{.wan = false, .datacenter = node_.datacenter}},
                         {},
                         self_->make_response_promise<m::Keyrings>()};
-    if (needs_.wan && !operation.local_only() && !operation.by_another_datacenter())
-      round.to_ask.push_back({.wan = true, .datacenter = needs_.datacenter});
+    if (wan_ && !operation.local_only() && !operation.by_another_datacenter())
+      round.to_ask.push_back({.wan = true, .datacenter = node_.datacenter});
     auto promise = round.promise;
     ask_next_keyring(std::move(round));
     return promise;
@@ -182,7 +178,7 @@ class pool_operator_state {
       *round.reports.add_pools() = std::move(report);
       ask_next_keyring(std::move(round));
     };
-    self_->request(pool.wan ? needs_.wan : needs_.lan, keyring_timeout, std::move(request))
+    self_->request(pool.wan ? wan_ : node_.pool, keyring_timeout, std::move(request))
         .then([pool,
                go_on](const m::KeyringReply& reply) mutable { go_on(keyring_report(pool, reply)); },
               [pool, go_on](const caf::error& why) mutable {
@@ -193,10 +189,10 @@ class pool_operator_state {
   // -- the rest ------------------------------------------------------------------------
 
   caf::result<m::DatacenterMaps> on_maps() {
-    if (!needs_.wan)
+    if (!wan_)
       return only_servers("list datacenter coordinates");
     auto promise = self_->make_response_promise<m::DatacenterMaps>();
-    self_->request(needs_.wan, local_timeout, m::PoolCoordinatesQuery{})
+    self_->request(wan_, local_timeout, m::PoolCoordinatesQuery{})
         .then(
             [promise](const m::PoolCoordinates& known) mutable {
               promise.deliver(datacenter_maps(known));
@@ -207,7 +203,7 @@ class pool_operator_state {
 
   caf::result<m::Done> on_event(m::FireUserEvent& event) {
     auto promise = self_->make_response_promise<m::Done>();
-    self_->request(needs_.lan, local_timeout, std::move(event))
+    self_->request(node_.pool, local_timeout, std::move(event))
         .then(
             [promise](const m::Done& done) mutable { promise.deliver(done); },
             [promise](const caf::error& why) mutable {
@@ -216,17 +212,13 @@ class pool_operator_state {
     return promise;
   }
 
-  pointer self_;
-  pool_operator_needs needs_;
+  gossip_member_actor wan_;
 };
 
 }  // namespace
 
-pool_operator_actor spawn_pool_operator(caf::actor_system& system, pool_operator_needs needs) {
-  return spawn_metered(system,
-                       [needs = std::move(needs)](pool_operator_state::pointer self) mutable {
-                         return self->state.start(std::move(needs));
-                       });
+pool_operator_actor start(const node_context& node, gossip_member_actor wan) {
+  return node.serve<answerer::pools>(spawn_state<pool_operator_state>(node, std::move(wan)));
 }
 
 }  // namespace troupe::actors::pools

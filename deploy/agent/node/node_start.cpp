@@ -51,13 +51,7 @@ result<void> membership::start_gossip() {
   gossip = std::move(*started);
   host.context.pool = gossip->lan();
   host.context.pool_members = counter();
-  pools =
-      host.own(actors::pools::spawn_pool_operator(*host.system, {.datacenter = config.datacenter,
-                                                                 .lan = gossip->lan(),
-                                                                 .wan = gossip->wan(),
-                                                                 .node = config.node_name,
-                                                                 .access = security.access}));
-  host.add_handler<actors::answerer::pools>(pools);
+  pools = actors::pools::start(host.context, gossip->wan());
   return {};
 }
 

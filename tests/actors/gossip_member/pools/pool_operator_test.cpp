@@ -27,8 +27,9 @@ class pool_operator_test : public testing::Test {
     wan_.name = "wan";
     lan_actor_ = spawn_pool(lan_);
     wan_actor_ = spawn_pool(wan_);
-    server_ = spawn_pool_operator(world_.system, {"dc1", lan_actor_, wan_actor_});
-    client_ = spawn_pool_operator(world_.system, {"dc1", lan_actor_, {}});
+    const node_context node{.system = &world_.system, .datacenter = "dc1", .pool = lan_actor_};
+    server_ = start(node, wan_actor_);
+    client_ = start(node, {});
     world_.run();
   }
   ~pool_operator_test() override {
