@@ -9,6 +9,7 @@
 #include <caf/send.hpp>
 
 #include "actors/authorization/authorize.hpp"
+#include "actors/runtime/actor_services.hpp"
 #include "actors/runtime/outside.hpp"
 
 namespace troupe::actors {
@@ -21,6 +22,14 @@ access_control::subscription send_on_change(const access_rules& rules, Self* sel
     return nullptr;
   return rules->subscribe(
       [to = caf::actor_cast<caf::actor>(self)] { caf::anon_send(to, Message{}); });
+}
+
+// Runs `work` on the actor whenever permissions may have changed. The subscription keeps the actor
+// alive until it is told to exit, which destroys its state.
+inline access_control::subscription on_access_change(actor_services& actor,
+                                                     std::function<void()> work) {
+  const auto& rules = actor.own_node().access;
+  return rules ? rules->subscribe(actor.poster(std::move(work))) : nullptr;
 }
 
 // Shortens a wait so that it ends just after the caller's token expires.

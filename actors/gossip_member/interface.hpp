@@ -66,9 +66,7 @@ using event_actor = caf::typed_actor<caf::replies_to<m::FireEvent>::with<m::Agen
                                      // From the gateway: whoever waits with this ticket is gone.
                                      caf::reacts_to<m::CancelQuery>,
                                      // From the gossip_member.
-                                     caf::reacts_to<m::UserEvent>,
-                                     // INTERNAL: somebody's wait is over.
-                                     caf::reacts_to<m::EventTick>>;
+                                     caf::reacts_to<m::UserEvent>>;
 
 // Gathers what nodes say of where they are, and puts it into the log a batch at a time.
 using coordinate_batcher_actor =

@@ -9,8 +9,6 @@
 #include <vector>
 
 #include <caf/actor_clock.hpp>
-#include <caf/stateful_actor.hpp>
-#include <caf/typed_event_based_actor.hpp>
 
 #include "actors/authorization/access_changes.hpp"
 #include "actors/authorization/authorize.hpp"
@@ -19,13 +17,11 @@
 #include "actors/gossip_member/events/kept_events.hpp"
 #include "actors/gossip_member/requests.hpp"
 #include "actors/gossip_member/wire/consul_event.hpp"
-#include "actors/rpc/hold_timeout.hpp"
 #include "actors/rpc/query_time.hpp"
+#include "actors/runtime/actor_state.hpp"
 #include "actors/runtime/cancelled.hpp"
 #include "actors/runtime/errors.hpp"
 #include "actors/runtime/isolated_request.hpp"
-#include "actors/runtime/next_tick.hpp"
-#include "actors/runtime/spawn_metered.hpp"
 #include "actors/telemetry/log.hpp"
 #include "messages/agent/remote_exec.hpp"
 #include "messages/limit_reached.hpp"
@@ -44,19 +40,18 @@ constexpr std::chrono::seconds services_timeout{5};
 // Events that wait for the list of services to be judged by; more at once are a flood.
 constexpr std::size_t unjudged_max = 1024;
 
-class event_state {
+class event_state : public actor_state<event_actor> {
  public:
-  using pointer = event_actor::stateful_pointer<event_state>;
   static constexpr const char* name = "events";
 
-  explicit event_state(pointer self) : self_(self) {}
+  using actor_state::actor_state;
 
-  event_actor::behavior_type start(event_needs needs) {
-    needs_ = std::move(needs);
-    jitter_.seed(static_cast<std::minstd_rand::result_type>(needs_.random_seed));
-    if (needs_.pool)
-      self_->send(needs_.pool, m::SubscribeToUserEvents{});
-    access_changes_ = send_on_change<m::EventTick>(needs_.access, self_);
+  event_actor::behavior_type start(event_settings settings) {
+    settings_ = std::move(settings);
+    jitter_.seed(static_cast<std::minstd_rand::result_type>(node_.random_seed()));
+    if (node_.pool)
+      self_->send(node_.pool, m::SubscribeToUserEvents{});
+    access_changes_ = on_access_change(*self_, [this] { on_tick(); });
     return {
         // From the gateway.
         [this](m::FireEvent& fire) { return on_fire(fire); },
@@ -64,8 +59,6 @@ class event_state {
         [this](const m::CancelQuery& cancel) { on_cancel(cancel.ticket()); },
         // From the gossip_member.
         [this](const m::UserEvent& event) { on_event(event); },
-        // From its own timer, and when permissions change.
-        [this](const m::EventTick&) { on_tick(); },
     };
   }
 
@@ -76,14 +69,14 @@ class event_state {
     auto event = std::move(*fire.mutable_event());
     if (auto valid = validate_event(event); !valid)
       return to_caf(valid.error());
-    event.set_id(needs_.new_id());
+    event.set_id(node_.new_id());
     event.set_version(event_version);
     m::FireUserEvent to_pool;
     to_pool.set_name(std::string(pool_prefix) + event.name());
     to_pool.set_payload(encoded(event));
     *to_pool.mutable_context() = fire.context();
     auto promise = self_->make_response_promise<m::AgentEvent>();
-    self_->request(needs_.router, timeout_after_hold(fire_margin), std::move(to_pool))
+    self_->request(node_.router, node_.timeout_after_hold(fire_margin), std::move(to_pool))
         .then([event, promise](const m::Done&) mutable { promise.deliver(event); },
               [promise](const caf::error& why) mutable { promise.deliver(why); });
     return promise;
@@ -146,7 +139,7 @@ class event_state {
       judge(services);
       judge_next();
     };
-    self_->request(needs_.registry, services_timeout, as_this_node<m::LocalServicesQuery>())
+    self_->request(settings_.registry, services_timeout, as_this_node<m::LocalServicesQuery>())
         .then(go_on, [go_on](const caf::error& why) {
           log::warn("events: failed to evaluate a user event's service filter: {}", text_of(why));
           go_on({});
@@ -156,11 +149,11 @@ class event_state {
   void judge(const m::LocalServices& services) {
     auto event = std::move(unjudged_.front());
     unjudged_.pop_front();
-    if (!is_meant_for(event, needs_.node, services))
+    if (!is_meant_for(event, node_.name, services))
       return;
-    if (needs_.run_job && event.name() == messages::remote_exec::event_name &&
+    if (settings_.run_job && event.name() == messages::remote_exec::event_name &&
         !kept_.has(event.id()))
-      needs_.run_job(event.payload());
+      settings_.run_job(event.payload());
     for (const auto id : kept_.add(std::move(event)))
       answer(id);
   }
@@ -185,7 +178,7 @@ class event_state {
         {.name = query.name(),
          .index = options.min_index(),
          .ticket = query.context().ticket(),
-         .deadline = now() + until_expiry(needs_.access, query.context(),
+         .deadline = now() + until_expiry(node_.access, query.context(),
                                           with_jitter(query_time(options.wait_ms()), jitter_))});
     if (!id)
       return to_caf(id.error());
@@ -209,7 +202,7 @@ class event_state {
 
   // Null without ACLs.
   m::result<caller_ptr> find_caller(const m::RequestContext& asked) const {
-    return needs_.access ? needs_.access->find(asked) : m::result<caller_ptr>(nullptr);
+    return node_.access ? node_.access->find(asked) : m::result<caller_ptr>(nullptr);
   }
 
   static m::AgentEvents visible(m::AgentEvents listed, const caller_ptr& who) {
@@ -225,7 +218,7 @@ class event_state {
   }
 
   void answer_changed_callers() {
-    if (!needs_.access)
+    if (!node_.access)
       return;
     std::vector<wait_id> changed;
     for (const auto& [id, waiting] : promises_) {
@@ -247,10 +240,7 @@ class event_state {
 
   // -- time ------------------------------------------------------------------------------
 
-  std::chrono::steady_clock::time_point now() const { return self_->clock().now(); }
-
   void on_tick() {
-    tick_.came(now());
     answer_changed_callers();
     for (const auto id : kept_.due(now()))
       answer(id);
@@ -259,26 +249,23 @@ class event_state {
 
   void schedule_tick() {
     if (const auto next = kept_.next_deadline())
-      tick_.send_at(self_, *next);
+      tick_.fire_by(*next);
   }
 
-  pointer self_;
-  event_needs needs_;
+  event_settings settings_;
   kept_events kept_;
   std::map<std::uint64_t, waiter> promises_;
   std::deque<m::AgentEvent> unjudged_;
   bool judging_ = false;
   std::minstd_rand jitter_;
-  next_tick<m::EventTick> tick_;
+  timer tick_{*self_, [this] { on_tick(); }};
   access_control::subscription access_changes_;
 };
 
 }  // namespace
 
-event_actor spawn_events(caf::actor_system& system, event_needs needs) {
-  return spawn_metered(system, [needs = std::move(needs)](event_state::pointer self) mutable {
-    return self->state.start(std::move(needs));
-  });
+event_actor start(const node_context& node, event_settings settings) {
+  return node.own(spawn_state<event_state>(node, std::move(settings)));
 }
 
 }  // namespace troupe::actors::events

@@ -95,19 +95,13 @@ result<void> agent_actors::start_registry() {
 }
 
 void agent_actors::start_events() {
-  actors::events::event_needs needs{.node = config.node_name,
-                                    .router = rpc.routers.front(),
-                                    .registry = registry,
-                                    .pool = members.gossip->lan(),
-                                    .new_id = random_uuid,
-                                    .random_seed = actors::random_seed(),
-                                    .access = security.access};
+  actors::events::event_settings settings{.registry = registry};
   if (!config.disable_remote_exec) {
     jobs = std::make_unique<actors::remote_exec::remote_executor>(*host.threads.front(),
                                                                   config.node_name);
-    needs.run_job = [to = jobs.get()](std::string payload) { to->run(std::move(payload)); };
+    settings.run_job = [to = jobs.get()](std::string payload) { to->run(std::move(payload)); };
   }
-  events = host.own(actors::events::spawn_events(*host.system, std::move(needs)));
+  events = actors::events::start(host.context, std::move(settings));
 }
 
 void agent_actors::start_restorer() {

@@ -40,11 +40,12 @@ class event_actor_test : public testing::Test {
       return tests::played<gossip_member_actor>(
           [this](const m::SubscribeToUserEvents&) { ++subscribed_; });
     });
-    events_ = spawn_events(
-        world_.system,
-        {.node = "n1", .router = router_, .registry = registry_, .pool = pool_, .new_id = [] {
-           return std::string(own_id);
-         }});
+    events_ = start({.system = &world_.system,
+                     .name = "n1",
+                     .new_id = [] { return std::string(own_id); },
+                     .router = router_,
+                     .pool = pool_},
+                    {registry_});
     world_.run();
   }
   ~event_actor_test() override {
@@ -110,10 +111,8 @@ TEST_F(event_actor_test, a_blocking_list_fails_when_its_token_expires) {
     bool is_expired = false;
   };
   const auto rules = std::make_shared<expiring>();
-  event_needs needs;
-  needs.access = rules;
   caf::anon_send_exit(events_, caf::exit_reason::user_shutdown);
-  events_ = spawn_events(world_.system, needs);
+  events_ = start({.system = &world_.system, .access = rules}, {});
   const auto waiting = list((*list())->meta().index(), 60'000);
   rules->is_expired = true;
   world_.advance(11s);
