@@ -4,18 +4,16 @@
 #include <utility>
 
 #include <caf/actor_clock.hpp>
-#include <caf/stateful_actor.hpp>
-#include <caf/typed_event_based_actor.hpp>
 
+#include "actors/authorization/authorize.hpp"
 #include "actors/authorization/own_request.hpp"
 #include "actors/cluster_view/reaped_instance.hpp"
 #include "actors/cluster_view/state_changes.hpp"
 #include "actors/external_check/coordinator_core.hpp"
 #include "actors/external_check/requests.hpp"
 #include "actors/rpc/writes.hpp"
+#include "actors/runtime/actor_state.hpp"
 #include "actors/runtime/errors.hpp"
-#include "actors/runtime/next_tick.hpp"
-#include "actors/runtime/spawn_metered.hpp"
 #include "actors/telemetry/log.hpp"
 #include "actors/telemetry/metrics.hpp"
 #include "messages/catalog/check_ids.hpp"
@@ -23,6 +21,7 @@
 #include "storage/catalog/catalog_rows.hpp"
 #include "storage/catalog/tables.hpp"
 #include "storage/lmdb/checked_read.hpp"
+#include "storage/lmdb/environment.hpp"
 
 namespace troupe::actors::external {
 
@@ -51,24 +50,21 @@ checker_rights rights_of_checker(const caller_ptr& who, bool is_unrestricted) {
           }};
 }
 
-class coordinator_state {
+class coordinator_state : public actor_state<check_coordinator_actor> {
  public:
-  using pointer = check_coordinator_actor::stateful_pointer<coordinator_state>;
   static constexpr const char* name = "check_coordinator";
 
-  explicit coordinator_state(pointer self) : self_(self) {}
+  using actor_state::actor_state;
 
-  check_coordinator_actor::behavior_type start(coordinator_needs needs) {
-    needs_ = std::move(needs);
-    self_->send(needs_.raft_peer, m::SubscribeToLeadership{});
-    self_->send(needs_.state_machine, subscription_to({node_topics_}));
+  check_coordinator_actor::behavior_type start() {
+    self_->on_leadership([this] { restart(); });
+    self_->every_while_leading(coordination_interval, [this] { on_tick(); });
+    self_->send(node_.state_machine, subscription_to({node_topics_}));
     publish({});
     return {
         [this](const m::CheckerReport& report) { return on_report(report); },
         [this](const m::ExternalChecksQuery&) { return on_query(); },
-        [this](const m::LeadershipChanged& change) { on_leadership(change); },
         [this](const m::ChangeSet& change) { on_change(change); },
-        [this](const m::ExternalCheckTick&) { on_tick(); },
     };
   }
 
@@ -77,7 +73,7 @@ class coordinator_state {
     if (!core_)
       return to_caf({m::errc::no_leader, "No cluster leader"});
     const auto who =
-        needs_.access ? needs_.access->find(report.context()) : m::result<caller_ptr>(nullptr);
+        node_.access ? node_.access->find(report.context()) : m::result<caller_ptr>(nullptr);
     if (!who)
       return to_caf(who.error());
     return core_->on_report(report, rights_of_checker(*who, !*who || report.context().this_node()),
@@ -90,12 +86,6 @@ class coordinator_state {
     return core_->status();
   }
 
-  void on_leadership(const m::LeadershipChanged& change) {
-    const auto term = change.is_leader() ? change.term() : 0;
-    if (std::exchange(term_, term) != term)
-      restart();
-  }
-
   void on_change(const m::ChangeSet& change) {
     if (change.everything())
       return restart();
@@ -106,7 +96,6 @@ class coordinator_state {
   }
 
   void on_tick() {
-    tick_.came(now());
     if (!core_)
       return;
     for (const auto& checker : core_->tick(now()))
@@ -115,7 +104,6 @@ class coordinator_state {
     report_unmarked(core_->unmarked_checks());
     if (core_->is_assigning())
       publish(core_->status());
-    tick_.send_at(self_, now() + coordination_interval);
   }
 
   void restart() {
@@ -124,13 +112,14 @@ class coordinator_state {
     reads_all_ = true;
     report_unmarked({});
     publish({});
-    if (term_ != 0)
+    failures_.on_success();
+    if (self_->leads())
       core_.emplace(now());
     on_tick();
   }
 
   m::result<void> read_catalog(coordinator_core& core) {
-    auto read = storage::checked_read(*needs_.state, [&](const auto& txn) {
+    auto read = storage::checked_read(*node_.state, [&](const auto& txn) {
       for (auto rows = txn.template scan<storage::node_table>(); reads_all_ && rows.next();)
         changed_nodes_.emplace(rows.key());
       std::map<std::string, node_checks> found;
@@ -166,11 +155,12 @@ class coordinator_state {
         changed_nodes_.insert(storage::node_table::key(operation.check().check().node()));
     }
     is_writing_ = true;
-    self_->request(needs_.raft_peer, caf::infinite, std::move(proposal))
+    self_->request(node_.raft_peer, caf::infinite, std::move(proposal))
         .then(
-            [this, writes = std::move(writes), term = term_](const m::CommandResult& outcome) {
+            [this, writes = std::move(writes),
+             term = self_->term()](const m::CommandResult& outcome) {
               is_writing_ = false;
-              if (term == term_)
+              if (self_->leads() && term == self_->term())
                 on_written(writes, outcome);
             },
             [this](const caf::error& why) {
@@ -185,6 +175,7 @@ class coordinator_state {
       return write(without_failed(writes, outcome.txn().errors()));
     if (!outcome.done())
       return retry_later(outcome.error());
+    failures_.on_success();
     for (const auto& operation : writes.ops()) {
       if (!operation.has_service())
         continue;
@@ -194,13 +185,16 @@ class coordinator_state {
       auto lost = reaped_instance(instance.service(), instance.id());
       lost.subject = instance.service();
       lost.remedy = "external_service";
-      raise_condition(std::move(lost), lost_service_lifetime);
+      node_.conditions->raise(std::move(lost), lost_service_lifetime);
     }
     update_catalog();
   }
 
   void retry_later(const std::string& why) {
     log::warn("external checks: failed to update the catalog, will retry: {}", why);
+    if (self_->leads())
+      failures_.on_failure("Storing the results of external checks", {m::errc::failed, why},
+                           write_retry_pause);
     retry_at_ = now() + write_retry_pause;
   }
 
@@ -224,7 +218,7 @@ class coordinator_state {
                       .title = "No agent runs some checks that have a definition",
                       .cause = "Their nodes have neither an agent nor the metadata external-node",
                       .remedy = "external_node"});
-    unmarked_condition_ = hold_conditions(std::move(held));
+    unmarked_condition_ = node_.conditions->hold(std::move(held));
   }
 
   void publish(const m::ExternalChecksStatus& status) {
@@ -245,12 +239,7 @@ class coordinator_state {
         .set(status.unassigned());
   }
 
-  time_point now() const { return self_->clock().now(); }
-
-  pointer self_;
-  coordinator_needs needs_;
   const std::string node_topics_ = storage::topics::node({});
-  std::uint64_t term_ = 0;                // 0: this server does not lead
   std::optional<coordinator_core> core_;  // while it leads
   std::set<std::string> changed_nodes_;
   bool reads_all_ = true;
@@ -260,16 +249,13 @@ class coordinator_state {
   held_conditions unmarked_condition_;
   int unassigned_ = 0;
   time_point retry_at_;
-  next_tick<m::ExternalCheckTick> tick_;
+  failure_streak failures_{*node_.conditions};
 };
 
 }  // namespace
 
-check_coordinator_actor spawn_check_coordinator(caf::actor_system& system,
-                                                coordinator_needs needs) {
-  return spawn_metered(system, [needs = std::move(needs)](coordinator_state::pointer self) mutable {
-    return self->state.start(std::move(needs));
-  });
+check_coordinator_actor start_coordinator(const node_context& node) {
+  return node.serve<answerer::check_coordinator>(spawn_state<coordinator_state>(node));
 }
 
 }  // namespace troupe::actors::external

@@ -10,8 +10,7 @@ namespace troupe::actors {
 using check_coordinator_actor =
     caf::typed_actor<caf::replies_to<m::CheckerReport>::with<m::CheckerOrders>,
                      caf::replies_to<m::ExternalChecksQuery>::with<m::ExternalChecksStatus>,
-                     caf::reacts_to<m::LeadershipChanged>, caf::reacts_to<m::ChangeSet>,
-                     caf::reacts_to<m::ExternalCheckTick>>;
+                     caf::reacts_to<m::ChangeSet>>;
 
 template <>
 struct handler<answerer::check_coordinator> : std::type_identity<check_coordinator_actor> {};

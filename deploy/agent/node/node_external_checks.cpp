@@ -7,10 +7,7 @@ namespace troupe::agent {
 
 void server_actors::start_check_coordinator() {
   if (config.external_checks.enabled)
-    host.add_handler<actors::answerer::check_coordinator>(
-        host.own(actors::external::spawn_check_coordinator(
-            *host.system,
-            {&data.storage.machine->state(), raft.peer, raft.state_machine, security.access})));
+    actors::external::start_coordinator(host.context);
 }
 
 void agent_actors::start_external_checker() {
