@@ -7,16 +7,13 @@
 
 #include <caf/actor_clock.hpp>
 #include <caf/send.hpp>
-#include <caf/stateful_actor.hpp>
-#include <caf/typed_event_based_actor.hpp>
 
 #include "actors/authorization/own_request.hpp"
 #include "actors/external_check/external_definition.hpp"
 #include "actors/external_check/requests.hpp"
+#include "actors/runtime/actor_state.hpp"
 #include "actors/runtime/errors.hpp"
-#include "actors/runtime/next_tick.hpp"
 #include "actors/runtime/outside.hpp"
-#include "actors/runtime/spawn_metered.hpp"
 #include "actors/telemetry/conditions.hpp"
 #include "actors/telemetry/log.hpp"
 #include "messages/limits/external_checks.hpp"
@@ -25,30 +22,26 @@ namespace troupe::actors::external {
 
 namespace {
 
-using checker_actor = check_listener::extend<caf::reacts_to<m::ExternalCheckTick>>;
-
 constexpr std::chrono::milliseconds heartbeat_interval{500};
 constexpr std::chrono::milliseconds report_spacing{100};
 constexpr std::chrono::milliseconds report_timeout{4000};
 constexpr std::chrono::microseconds first_run_spacing{500};
 
-class checker_state {
+class checker_state : public actor_state<check_listener> {
  public:
-  using pointer = checker_actor::stateful_pointer<checker_state>;
   using time_point = std::chrono::steady_clock::time_point;
   static constexpr const char* name = "external_checker";
 
-  explicit checker_state(pointer self) : self_(self) {}
+  using actor_state::actor_state;
   ~checker_state() { stop_all(); }
   checker_state(const checker_state&) = delete;
   checker_state& operator=(const checker_state&) = delete;
 
-  checker_actor::behavior_type start(checker_needs needs) {
-    needs_ = std::move(needs);
+  check_listener::behavior_type start(checker_settings settings) {
+    settings_ = std::move(settings);
     report_at(now());
     return {
         [this](const m::CheckUpdate& update) { on_update(update); },
-        [this](const m::ExternalCheckTick&) { on_tick(); },
     };
   }
 
@@ -70,17 +63,16 @@ class checker_state {
         check.result.status() != update.status() || check.result.not_run() != update.not_run();
     check.result.set_not_run(update.not_run());
     check.result.set_status(update.status());
-    if (!needs_.discards_output || update.not_run())
+    if (!settings_.discards_output || update.not_run())
       check.result.set_output(update.output());
     else
       check.result.clear_output();
-    check.due = std::min(check.due, is_urgent ? now() : now() + needs_.output_interval);
+    check.due = std::min(check.due, is_urgent ? now() : now() + settings_.output_interval);
     if (is_urgent)
       report_at(sent_ + report_spacing);
   }
 
   void on_tick() {
-    tick_.came(now());
     if (!is_reporting_ && now() >= next_report_)
       send_report();
     report_at(next_report_);
@@ -89,7 +81,7 @@ class checker_state {
   void report_at(time_point due) {
     next_report_ = std::min(next_report_, due);
     if (!is_reporting_)
-      tick_.send_at(self_, next_report_);
+      tick_.fire_by(next_report_);
   }
 
   void send_report() {
@@ -97,10 +89,10 @@ class checker_state {
     next_report_ = sent_ + heartbeat_interval;
     auto report = as_this_node<m::CheckerReport>();
     report.mutable_context()->set_patience_ms(report_timeout.count());
-    report.set_checker(needs_.node);
+    report.set_checker(node_.name);
     report.set_sequence(++sequence_);
-    report.mutable_allowed_cidrs()->Assign(needs_.allowed_cidrs.begin(),
-                                           needs_.allowed_cidrs.end());
+    report.mutable_allowed_cidrs()->Assign(settings_.allowed_cidrs.begin(),
+                                           settings_.allowed_cidrs.end());
     std::size_t bytes = 0;
     for (auto& [key, check] : checks_) {
       report.add_running(key);
@@ -119,7 +111,7 @@ class checker_state {
       check.sent_in = sequence_;
     }
     is_reporting_ = true;
-    self_->request(needs_.router, caf::infinite, std::move(report))
+    self_->request(node_.waiting_router, caf::infinite, std::move(report))
         .then([this](m::CheckerOrders& orders) { follow(orders); },
               [this](const caf::error& why) { on_failure(why); });
   }
@@ -150,11 +142,11 @@ class checker_state {
       log::warn("external checks: failed to report to the leader, will retry: {}", text_of(why));
     if (code == m::errc::forbidden || code == m::errc::conflict) {
       stop_all();
-      raise_condition({.kind = "external_checker",
-                       .subject = {},
-                       .title = "The leader refuses this agent as an external checker",
-                       .cause = text_of(why)},
-                      report_timeout);
+      node_.conditions->raise({.kind = "external_checker",
+                               .subject = {},
+                               .title = "The leader refuses this agent as an external checker",
+                               .cause = text_of(why)},
+                              report_timeout);
     }
     for (auto& [key, check] : checks_) {
       if (check.sent_in == sequence_)
@@ -174,7 +166,7 @@ class checker_state {
     definition.set_id(std::to_string(key));
     const auto prober =
         is_network_check(definition)
-            ? needs_.start_prober(definition, first_run, caf::actor_cast<check_listener>(self_))
+            ? settings_.start_prober(definition, first_run, caf::actor_cast<check_listener>(self_))
             : m::failure{m::errc::failed, "only HTTP, TCP and gRPC checks run for external nodes"};
     if (prober) {
       check.prober = *prober;
@@ -196,26 +188,21 @@ class checker_state {
       stop(check);
   }
 
-  time_point now() const { return self_->clock().now(); }
-
-  pointer self_;
-  checker_needs needs_;
+  checker_settings settings_;
   std::unordered_map<std::uint64_t, running_check> checks_;
-  std::uint64_t sequence_ = static_cast<std::uint64_t>(unix_now_ns());  // rises across restarts
+  std::uint64_t sequence_ =
+      static_cast<std::uint64_t>(node_.unix_now_ns());  // rises across restarts
   bool is_reporting_ = false;
   std::optional<m::errc> failure_;  // of the last report
   time_point sent_;
   time_point next_report_ = time_point::max();
-  next_tick<m::ExternalCheckTick> tick_;
+  timer tick_{*self_, [this] { on_tick(); }};
 };
 
 }  // namespace
 
-caf::actor spawn_external_checker(caf::actor_system& system, checker_needs needs) {
-  return caf::actor_cast<caf::actor>(
-      spawn_metered(system, [needs = std::move(needs)](checker_state::pointer self) mutable {
-        return self->state.start(std::move(needs));
-      }));
+void start_checker(const node_context& node, checker_settings settings) {
+  node.own(spawn_state<checker_state>(node, std::move(settings)));
 }
 
 }  // namespace troupe::actors::external

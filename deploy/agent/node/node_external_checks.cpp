@@ -21,14 +21,12 @@ void agent_actors::start_external_checker() {
   restricted.targets = networks;
   external_probers =
       std::make_unique<prober_factory>(*host.system, host.threads, rpc.cache, config, restricted);
-  host.own(actors::external::spawn_external_checker(
-      *host.system,
-      {.node = config.node_name,
-       .allowed_cidrs = networks.cidrs(),
+  actors::external::start_checker(
+      host.context,
+      {.allowed_cidrs = networks.cidrs(),
        .output_interval = config.check_update_interval,
        .discards_output = config.discard_check_output,
-       .router = rpc.own_routers.front(),
-       .start_prober = std::bind_front(&prober_factory::start_external, external_probers.get())}));
+       .start_prober = std::bind_front(&prober_factory::start_external, external_probers.get())});
 }
 
 }  // namespace troupe::agent
