@@ -14,7 +14,7 @@ using lookup_actor =
                      caf::replies_to<m::ServiceNodesQuery>::with<m::ServiceNodes>,
                      caf::replies_to<m::ServiceHealthQuery>::with<m::ServiceHealth>,
                      caf::replies_to<m::PreparedQueryExecute>::with<m::PreparedQueryResult>,
-                     caf::reacts_to<m::CancelQuery>, caf::reacts_to<m::LookupTick>>;
+                     caf::reacts_to<m::CancelQuery>>;
 
 template <>
 struct handler<answerer::lookup> : std::type_identity<lookup_actor> {};

@@ -7,8 +7,6 @@
 #include <utility>
 
 #include <caf/actor_clock.hpp>
-#include <caf/stateful_actor.hpp>
-#include <caf/typed_event_based_actor.hpp>
 
 #include "actors/catalog/requests.hpp"
 #include "actors/lookup/merged_rows.hpp"
@@ -19,11 +17,10 @@
 #include "actors/rpc/query_ticket.hpp"
 #include "actors/rpc/query_time.hpp"
 #include "actors/rpc/results/encoded_answer.hpp"
+#include "actors/runtime/actor_state.hpp"
 #include "actors/runtime/cancelled.hpp"
 #include "actors/runtime/errors.hpp"
-#include "actors/runtime/next_tick.hpp"
 #include "actors/runtime/outside.hpp"
-#include "actors/runtime/spawn_metered.hpp"
 #include "messages/limit_reached.hpp"
 #include "messages/limits/lookup.hpp"
 
@@ -98,12 +95,11 @@ std::optional<std::chrono::milliseconds> last_known_max_of(const m::LookupOption
                                   m::limits::lookup_last_known_age_max);
 }
 
-class lookup_state {
+class lookup_state : public actor_state<lookup_actor> {
  public:
-  using pointer = lookup_actor::stateful_pointer<lookup_state>;
   static constexpr const char* name = "lookup";
 
-  explicit lookup_state(pointer self) : self_(self) {}
+  using actor_state::actor_state;
 
   lookup_actor::behavior_type start() {
     return {
@@ -113,7 +109,6 @@ class lookup_state {
         [this](m::ServiceHealthQuery& request) { return on_request(request); },
         [this](m::PreparedQueryExecute& request) { return on_request(request); },
         [this](const m::CancelQuery& cancel) { on_cancel(cancel); },
-        [this](const m::LookupTick&) { on_tick(); },
     };
   }
 
@@ -155,7 +150,6 @@ class lookup_state {
 
   void on_tick() {
     const auto at = now();
-    tick_.came(at);
     while (!timers_.empty() && std::get<time_point>(*timers_.begin()) <= at) {
       const auto [due, id, caller_id] = timers_.extract(timers_.begin()).value();
       if (caller_id != 0)
@@ -221,8 +215,8 @@ class lookup_state {
            response->clear_meta();
            found.bytes = response->ByteSizeLong();
            if (const auto synced = found.meta.peer_synced_until(); synced != 0)
-             found.current_until = now() - std::chrono::nanoseconds(
-                                               std::max<std::int64_t>(unix_now_ns() - synced, 0));
+             found.current_until = now() - std::chrono::nanoseconds(std::max<std::int64_t>(
+                                               node_.unix_now_ns() - synced, 0));
            found.rows = std::make_shared<response_type>(*std::move(response));
            core.on_fetched(id, std::move(found), now());
          });
@@ -330,26 +324,23 @@ class lookup_state {
   // CAF's timers cannot be canceled, so none is long.
   void arm() {
     if (!timers_.empty())
-      tick_.send_at(
-          self_, std::min(std::get<time_point>(*timers_.begin()), now() + std::chrono::seconds{1}));
+      tick_.fire_by(
+          std::min(std::get<time_point>(*timers_.begin()), now() + std::chrono::seconds{1}));
   }
 
-  time_point now() const { return self_->clock().now(); }
-
-  pointer self_;
   router_actor router_;
   std::uint64_t last_id_ = 0;
   std::map<std::uint64_t, running_lookup> lookups_;
   std::map<std::string, std::uint64_t> watches_;                                // by key
   std::map<std::uint64_t, std::pair<std::uint64_t, std::uint64_t>> by_ticket_;  // lookup, caller
   std::set<std::tuple<time_point, std::uint64_t, std::uint64_t>> timers_;  // caller 0: the lookup's
-  next_tick<m::LookupTick> tick_;
+  timer tick_{*self_, [this] { on_tick(); }};
 };
 
 }  // namespace
 
-lookup_actor spawn_lookup(caf::actor_system& system) {
-  return spawn_metered(system, [](lookup_state::pointer self) { return self->state.start(); });
+lookup_actor start(const node_context& node) {
+  return node.serve<answerer::lookup>(spawn_state<lookup_state>(node));
 }
 
 }  // namespace troupe::actors::lookup

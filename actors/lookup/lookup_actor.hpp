@@ -3,10 +3,11 @@
 #pragma once
 
 #include "actors/lookup/interface.hpp"
+#include "actors/runtime/node_context.hpp"
 
 namespace troupe::actors::lookup {
 
 // Its first message must be the router_actor that takes its requests.
-lookup_actor spawn_lookup(caf::actor_system& system);
+lookup_actor start(const node_context& node);
 
 }  // namespace troupe::actors::lookup

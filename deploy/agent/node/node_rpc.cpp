@@ -116,8 +116,7 @@ actors::router::other_servers rpc_actors::other_servers() const {
 
 void rpc_actors::start_routers() {
   publish_facts(config, data.id);
-  const auto lookups = host.own(actors::lookup::spawn_lookup(*host.system));
-  host.add_handler<actors::answerer::lookup>(lookups);
+  const auto lookups = actors::lookup::start(host.context);
   const auto signing = std::make_shared<actors::signing_limit>();
   for (std::size_t i = 0; i < host.threads.size(); ++i) {
     actors::router::router_needs needs;
