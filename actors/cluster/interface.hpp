@@ -37,11 +37,7 @@ using autopilot_actor =
     caf::typed_actor<caf::replies_to<m::AutopilotStateQuery>::with<m::AutopilotState>,
                      caf::replies_to<m::RaftServersQuery>::with<m::RaftServerRows>,
                      caf::replies_to<m::UpgradeStatusQuery>::with<m::UpgradeStatus>,
-                     caf::replies_to<m::OperateRaft>::with<m::Done>,
-                     // From the raft_peer.
-                     caf::reacts_to<m::LeadershipChanged>,
-                     // INTERNAL: the servers are asked again.
-                     caf::reacts_to<m::AutopilotTick>>;
+                     caf::replies_to<m::OperateRaft>::with<m::Done>>;
 
 // Saved states on their way to who asked for them, in files of this server. Detached.
 using archive_keeper_actor =

@@ -6,8 +6,6 @@
 #include <vector>
 
 #include <caf/actor_clock.hpp>
-#include <caf/stateful_actor.hpp>
-#include <caf/typed_event_based_actor.hpp>
 
 #include "actors/authorization/own_request.hpp"
 #include "actors/cluster/autopilot/autopilot_core.hpp"
@@ -15,13 +13,13 @@
 #include "actors/cluster/autopilot/state_check_core.hpp"
 #include "actors/cluster/requests.hpp"
 #include "actors/cluster/upgrade/upgrade_survey.hpp"
-#include "actors/rpc/hold_timeout.hpp"
 #include "actors/rpc/writes.hpp"
+#include "actors/runtime/actor_state.hpp"
 #include "actors/runtime/errors.hpp"
-#include "actors/runtime/spawn_metered.hpp"
 #include "actors/session/requests.hpp"
 #include "actors/telemetry/conditions.hpp"
 #include "actors/telemetry/log.hpp"
+#include "actors/telemetry/metrics.hpp"
 #include "messages/go_compat/go_quote.hpp"
 #include "messages/limits.hpp"
 
@@ -33,40 +31,36 @@ using messages::errc;
 
 // A server that is slower than this is not healthy.
 constexpr auto answer_timeout = std::chrono::seconds(1);
+constexpr auto round_interval = std::chrono::seconds(2);
 
-class autopilot_state {
+class autopilot_state : public actor_state<autopilot_actor> {
  public:
-  using pointer = autopilot_actor::stateful_pointer<autopilot_state>;
   static constexpr const char* name = "autopilot";
 
-  explicit autopilot_state(pointer self) : self_(self) {}
+  using actor_state::actor_state;
 
-  autopilot_actor::behavior_type start(autopilot_needs needs) {
-    needs_ = std::move(needs);
-    rules_ = needs_.first;
-    healthy_ = &needs_.metrics->gauge(
+  autopilot_actor::behavior_type start(autopilot_settings settings) {
+    settings_ = std::move(settings);
+    rules_ = settings_.first;
+    healthy_ = &node_.metrics->gauge(
         {"autopilot.healthy"}, "1 if all servers are healthy, else 0. Every server reports it.");
-    failure_tolerance_ = &needs_.metrics->gauge(
+    failure_tolerance_ = &node_.metrics->gauge(
         {"autopilot.failure_tolerance"},
         "Servers that can fail without loss of quorum. Every server reports it.");
-    comparisons_ = &needs_.metrics->counter({"raft.state_check.compared"},
-                                            "State hash comparisons run by this leader.");
-    divergences_ = &needs_.metrics->counter({"raft.state_check.diverged"},
-                                            "Servers whose state hash differed in a comparison.");
+    comparisons_ = &node_.metrics->counter({"raft.state_check.compared"},
+                                           "State hash comparisons run by this leader.");
+    divergences_ = &node_.metrics->counter({"raft.state_check.diverged"},
+                                           "Servers whose state hash differed in a comparison.");
     healthy_->set_unknown();
     failure_tolerance_->set_unknown();
-    self_->send(needs_.raft_peer, m::SubscribeToLeadership{});
-    end_round();
+    self_->on_leadership([this] { on_leadership(); });
+    self_->every(round_interval, [this] { on_tick(); });
     return {
         // From the router.
         [this](const m::AutopilotStateQuery&) { return on_state_query(); },
         [this](const m::RaftServersQuery&) { return on_servers_query(); },
-        [this](const m::UpgradeStatusQuery&) { return survey_versions(self_, needs_); },
+        [this](const m::UpgradeStatusQuery&) { return survey_versions(self_); },
         [this](const m::OperateRaft& request) { return on_operation(request); },
-        // From the raft_peer.
-        [this](const m::LeadershipChanged& change) { on_leadership(change); },
-        // From its own timer.
-        [this](const m::AutopilotTick&) { on_tick(); },
     };
   }
 
@@ -76,17 +70,11 @@ class autopilot_state {
   struct round {
     judged_facts facts;
     std::size_t missing = 0;
-    std::uint64_t leadership = 0;
   };
 
-  void on_leadership(const m::LeadershipChanged& change) {
-    if (change.is_leader() == leads_ && change.term() == term_)
-      return;
-    leads_ = change.is_leader();
-    term_ = change.term();
-    ++leadership_;
+  void on_leadership() {
     core_.forget();
-    checks_.emplace(needs_.state_check_interval, self_->clock().now());
+    checks_.emplace(settings_.state_check_interval, now());
     state_.reset();
     round_.reset();
     fail_waiting();
@@ -94,7 +82,6 @@ class autopilot_state {
   }
 
   void on_tick() {
-    ticking_ = false;
     if (!round_)
       begin_round();
   }
@@ -104,16 +91,9 @@ class autopilot_state {
   // Goes on only under the leadership that asked.
   template <class Answer, class Target, class Request, class Then>
   void ask(const Target& target, Request request, Then then) {
-    self_->request(target, timeout_after_hold({}), std::move(request))
-        .then(
-            [this, asked_in = leadership_, then](Answer& answer) {
-              if (asked_in == leadership_)
-                then(answer);
-            },
-            [this, asked_in = leadership_](const caf::error&) {
-              if (asked_in == leadership_)
-                end_round();
-            });
+    self_->request(target, node_.timeout_after_hold(), std::move(request))
+        .then(self_->in_term([then](Answer& answer) { then(answer); }),
+              self_->in_term([this](const caf::error&) { end_round(); }));
   }
 
   // A follower runs rounds too, but only for the metrics.
@@ -121,13 +101,13 @@ class autopilot_state {
     round_ = std::make_shared<round>();
     auto query = as_this_node<m::AutopilotConfigurationQuery>();
     // After its first round a leader's state is current, and it must not wait for a stalled disk.
-    if (!leads_ || state_)
+    if (!self_->leads() || state_)
       query.mutable_options()->set_consistency(m::STALE);
-    ask<m::AutopilotConfigurations>(needs_.reader, std::move(query),
+    ask<m::AutopilotConfigurations>(settings_.reader, std::move(query),
                                     [this](m::AutopilotConfigurations& all) {
                                       if (!all.configurations().empty())
                                         rules_ = all.configurations(0);
-                                      else if (leads_)
+                                      else if (self_->leads())
                                         return write_first_rules();
                                       look_at_raft();
                                     });
@@ -136,14 +116,14 @@ class autopilot_state {
   void write_first_rules() {
     auto proposal = as_this_node<m::Propose>();
     auto& set = *proposal.mutable_command()->mutable_autopilot();
-    *set.mutable_configuration() = needs_.first;
+    *set.mutable_configuration() = settings_.first;
     set.set_only_first(true);
-    ask<m::CommandResult>(needs_.raft_peer, std::move(proposal),
+    ask<m::CommandResult>(node_.raft_peer, std::move(proposal),
                           [this](const m::CommandResult&) { look_at_raft(); });
   }
 
   void look_at_raft() {
-    ask<m::RaftStatus>(needs_.raft_peer, as_this_node<m::RaftStatusQuery>(),
+    ask<m::RaftStatus>(node_.raft_peer, as_this_node<m::RaftStatusQuery>(),
                        [this](m::RaftStatus& status) {
                          round_->facts.leader = std::move(status);
                          for (const auto& server : round_->facts.leader.configuration().servers()) {
@@ -156,7 +136,7 @@ class autopilot_state {
   }
 
   void look_at_pool() {
-    ask<m::Members>(needs_.pool, pool_servers_query{}, [this](const m::Members& members) {
+    ask<m::Members>(node_.pool, pool_servers_query{}, [this](const m::Members& members) {
       add_members(members, round_->facts.servers);
       ask_servers();
     });
@@ -170,8 +150,8 @@ class autopilot_state {
       return end_round();
     for (auto& one : all->facts.servers) {
       const auto& id = one.server.id();
-      const auto peer = id == needs_.self ? std::nullopt : needs_.find_server(id);
-      if (id == needs_.self)
+      const auto peer = id == node_.id ? std::nullopt : node_.find_server(id);
+      if (id == node_.id)
         one.raft = all->facts.leader;
       if (!peer) {
         server_answered(all);
@@ -190,14 +170,14 @@ class autopilot_state {
   void server_answered(const std::shared_ptr<round>& all) {
     if (--all->missing > 0 || all != round_)
       return;
-    if (!leads_) {
-      show_state(core_.judge(rules_, as_seen_by_leader(all->facts), needs_.unix_now_ns()));
+    if (!self_->leads()) {
+      show_state(core_.judge(rules_, as_seen_by_leader(all->facts), node_.unix_now_ns()));
       return end_round();
     }
     check_states(all->facts);
-    state_ = core_.judge(rules_, all->facts, needs_.unix_now_ns());
+    state_ = core_.judge(rules_, all->facts, node_.unix_now_ns());
     show_state(*state_);
-    clean_up(core_.cleanup(rules_, all->facts, self_->clock().now()), all->facts);
+    clean_up(core_.cleanup(rules_, all->facts, now()), all->facts);
     for (auto& promise : std::exchange(waiting_, {}))
       promise.deliver(*state_);
     end_round();
@@ -205,17 +185,17 @@ class autopilot_state {
 
   void check_states(judged_facts& facts) {
     const auto compared = checks_->comparisons();
-    auto command = checks_->next(facts, self_->clock().now());
+    auto command = checks_->next(facts, now());
     if (checks_->comparisons() != compared)
       comparisons_->add();
     for (auto& one : facts.servers) {
       one.has_diverged = checks_->has_diverged(one);
       if (const auto& node = one.server.node(); one.has_diverged)
-        raise_condition({.kind = "state_diverged",
-                         .subject = node,
-                         .title = "The state of server " + node + " differs from another's",
-                         .is_critical = true},
-                        std::chrono::seconds{10});
+        node_.conditions->raise({.kind = "state_diverged",
+                                 .subject = node,
+                                 .title = "The state of server " + node + " differs from another's",
+                                 .is_critical = true},
+                                std::chrono::seconds{10});
     }
     if (!command)
       return;
@@ -223,13 +203,12 @@ class autopilot_state {
     divergences_->add(command->state_check().verdict().diverged_size());
     auto proposal = as_this_node<m::Propose>();
     *proposal.mutable_command() = *std::move(command);
-    self_->request(needs_.raft_peer, timeout_after_hold({}), std::move(proposal))
-        .then(
-            [this, starts_check, asked_in = leadership_](const m::CommandResult& result) {
-              if (starts_check && asked_in == leadership_)
-                checks_->started(result.index(), self_->clock().now());
-            },
-            [](const caf::error&) {});  // a later round proposes it again
+    self_->request(node_.raft_peer, node_.timeout_after_hold(), std::move(proposal))
+        .then(self_->in_term([this, starts_check](const m::CommandResult& result) {
+          if (starts_check)
+            checks_->started(result.index(), now());
+        }),
+              [](const caf::error&) {});  // a later round proposes it again
   }
 
   // A leader that did not respond counts as none.
@@ -250,8 +229,6 @@ class autopilot_state {
   void end_round() {
     round_.reset();
     fail_waiting();
-    if (!std::exchange(ticking_, true))
-      self_->delayed_send(self_, needs_.interval, m::AutopilotTick{});
   }
 
   void fail_waiting() {
@@ -277,7 +254,7 @@ class autopilot_state {
   void remove_failed(const std::string& node, const std::string& id) {
     auto query = as_this_node<m::NodeSessions>();
     query.set_node(node);
-    self_->request(needs_.reader, timeout_after_hold({}), std::move(query))
+    self_->request(settings_.reader, node_.timeout_after_hold(), std::move(query))
         .then(
             [this, node, id](const m::Sessions& held) {
               log::info("autopilot: removing dead server {}", node);
@@ -286,7 +263,7 @@ class autopilot_state {
                 return remove_from_raft(id);
               auto request = as_this_node<m::ForceLeave>();
               request.set_node(node);
-              self_->request(needs_.pool, timeout_after_hold({}), std::move(request))
+              self_->request(node_.pool, node_.timeout_after_hold(), std::move(request))
                   .then([](const m::Done&) {}, [](const caf::error&) {});
             },
             [](const caf::error&) {});  // a later round tries again
@@ -295,14 +272,14 @@ class autopilot_state {
   void remove_from_raft(const std::string& id) {
     m::RemoveRaftServer request;
     request.set_id(id);
-    self_->request(needs_.raft_peer, timeout_after_hold({}), std::move(request))
+    self_->request(node_.raft_peer, node_.timeout_after_hold(), std::move(request))
         .then([](const m::RaftServersChanged&) {}, [](const caf::error&) {});
   }
 
   // -- operators -----------------------------------------------------------------------
 
   caf::result<m::AutopilotState> on_state_query() {
-    if (!leads_)
+    if (!self_->leads())
       return to_caf({errc::not_leader, ""});
     if (state_)
       return *state_;
@@ -315,7 +292,7 @@ class autopilot_state {
 
   caf::result<m::RaftServerRows> on_servers_query() {
     auto promise = self_->make_response_promise<m::RaftServerRows>();
-    self_->request(needs_.raft_peer, timeout_after_hold({}), as_this_node<m::RaftStatusQuery>())
+    self_->request(node_.raft_peer, node_.timeout_after_hold(), as_this_node<m::RaftStatusQuery>())
         .then([this, promise](const m::RaftStatus& raft) mutable { promise.deliver(rows(raft)); },
               [promise](caf::error& why) mutable { promise.deliver(std::move(why)); });
     return promise;
@@ -332,8 +309,8 @@ class autopilot_state {
       row.set_leader(server.id() == raft.leader_id());
       row.set_protocol_version("3");
       row.set_voter(!server.non_voter());
-      row.set_last_index(server.id() == needs_.self ? raft.last_log_index()
-                                                    : last_index_of(server.id()));
+      row.set_last_index(server.id() == node_.id ? raft.last_log_index()
+                                                 : last_index_of(server.id()));
     }
     return all;
   }
@@ -350,10 +327,10 @@ class autopilot_state {
   }
 
   caf::result<m::Done> on_operation(const m::OperateRaft& request) {
-    if (!leads_)
+    if (!self_->leads())
       return to_caf({errc::not_leader, ""});
     auto promise = self_->make_response_promise<m::Done>();
-    self_->request(needs_.raft_peer, timeout_after_hold({}), as_this_node<m::RaftStatusQuery>())
+    self_->request(node_.raft_peer, node_.timeout_after_hold(), as_this_node<m::RaftStatusQuery>())
         .then(
             [this, promise, request](const m::RaftStatus& raft) mutable {
               if (request.has_transfer())
@@ -369,7 +346,7 @@ class autopilot_state {
 
   template <class Answer, class Request>
   void carry_out(Request request, done_promise promise) {
-    self_->request(needs_.raft_peer, timeout_after_hold({}), std::move(request))
+    self_->request(node_.raft_peer, node_.timeout_after_hold(), std::move(request))
         .then([promise](const Answer&) mutable { promise.deliver(m::Done{}); },
               [promise](caf::error& why) mutable { promise.deliver(std::move(why)); });
   }
@@ -397,7 +374,7 @@ class autopilot_state {
     int others = 0;
     for (const auto& server : raft.configuration().servers()) {
       is_there = is_there || server.id() == wanted.id();
-      others += !server.non_voter() && server.id() != needs_.self ? 1 : 0;
+      others += !server.non_voter() && server.id() != node_.id ? 1 : 0;
     }
     if (!wanted.id().empty() && !is_there) {
       promise.deliver(
@@ -411,30 +388,24 @@ class autopilot_state {
     carry_out<m::RaftLeadershipTransferred>(wanted, promise);
   }
 
-  pointer self_;
-  autopilot_needs needs_;
+  autopilot_settings settings_;
   autopilot_core core_;
   std::optional<state_check_core> checks_;  // of this leadership
   counter_metric* comparisons_ = nullptr;
   counter_metric* divergences_ = nullptr;
   m::AutopilotConfiguration rules_;
-  bool leads_ = false;
-  std::uint64_t term_ = 0;
-  std::uint64_t leadership_ = 0;  // counts its changes
+
   std::shared_ptr<round> round_;  // under way
   std::optional<m::AutopilotState> state_;
   gauge_metric* healthy_ = nullptr;
   gauge_metric* failure_tolerance_ = nullptr;
   std::vector<state_promise> waiting_;
-  bool ticking_ = false;
 };
 
 }  // namespace
 
-autopilot_actor spawn_autopilot(caf::actor_system& system, autopilot_needs needs) {
-  return spawn_metered(system, [needs = std::move(needs)](autopilot_state::pointer self) mutable {
-    return self->state.start(std::move(needs));
-  });
+autopilot_actor start(const node_context& node, autopilot_settings settings) {
+  return node.serve<answerer::autopilot>(spawn_state<autopilot_state>(node, std::move(settings)));
 }
 
 }  // namespace troupe::actors::autopilot

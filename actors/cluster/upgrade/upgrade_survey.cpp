@@ -19,12 +19,14 @@ constexpr std::chrono::seconds version_report_timeout{2};
 
 class version_survey : public std::enable_shared_from_this<version_survey> {
  public:
-  version_survey(autopilot_actor::pointer owner, const autopilot_needs& needs)
-      : owner_(owner), needs_(needs), response_(owner->make_response_promise<m::UpgradeStatus>()) {}
+  explicit version_survey(actor_of<autopilot_actor>* owner)
+      : owner_(owner),
+        node_(owner->own_node()),
+        response_(owner->make_response_promise<m::UpgradeStatus>()) {}
 
   caf::result<m::UpgradeStatus> start() {
     const auto survey = shared_from_this();
-    owner_->request(needs_.raft_peer, caf::infinite, as_this_node<m::RaftStatusQuery>())
+    owner_->request(node_.raft_peer, caf::infinite, as_this_node<m::RaftStatusQuery>())
         .then([survey](const m::RaftStatus& own) { survey->ask_servers(own); },
               [survey](caf::error& why) { survey->response_.deliver(std::move(why)); });
     return response_;
@@ -33,9 +35,9 @@ class version_survey : public std::enable_shared_from_this<version_survey> {
  private:
   void ask_servers(const m::RaftStatus& own) {
     const auto survey = shared_from_this();
-    reports_[needs_.self] = own;
+    reports_[node_.id] = own;
     for (const auto& server : own.configuration().servers()) {
-      const auto peer = server.id() == needs_.self ? std::nullopt : needs_.find_server(server.id());
+      const auto peer = server.id() == node_.id ? std::nullopt : node_.find_server(server.id());
       if (!peer)
         continue;
       ++missing_;
@@ -54,17 +56,17 @@ class version_survey : public std::enable_shared_from_this<version_survey> {
     if (--missing_ > 0)
       return;
     const auto survey = shared_from_this();
-    owner_->request(needs_.pool, caf::infinite, as_this_node<m::MembersQuery>())
+    owner_->request(node_.pool, caf::infinite, as_this_node<m::MembersQuery>())
         .then([survey](const m::Members& members) { survey->respond(members); },
               [survey](caf::error& why) { survey->response_.deliver(std::move(why)); });
   }
 
   void respond(const m::Members& members) {
-    response_.deliver(upgrade_status(reports_.at(needs_.self), reports_, members));
+    response_.deliver(upgrade_status(reports_.at(node_.id), reports_, members));
   }
 
-  autopilot_actor::pointer owner_;
-  const autopilot_needs& needs_;
+  actor_of<autopilot_actor>* owner_;
+  const node_context& node_;
   caf::typed_response_promise<m::UpgradeStatus> response_;
   std::map<std::string, m::RaftStatus> reports_;
   int missing_ = 1;  // at first, this server
@@ -72,9 +74,8 @@ class version_survey : public std::enable_shared_from_this<version_survey> {
 
 }  // namespace
 
-caf::result<m::UpgradeStatus> survey_versions(autopilot_actor::pointer owner,
-                                              const autopilot_needs& needs) {
-  return std::make_shared<version_survey>(owner, needs)->start();
+caf::result<m::UpgradeStatus> survey_versions(actor_of<autopilot_actor>* owner) {
+  return std::make_shared<version_survey>(owner)->start();
 }
 
 }  // namespace troupe::actors::autopilot

@@ -246,7 +246,6 @@ struct server_actors : node_base, server_handles {
  private:
   messages::result<void> start_raft();
   void start_readers();
-  void start_autopilot();
   void start_node_excluder();
   void start_check_coordinator();
   void start_archives();

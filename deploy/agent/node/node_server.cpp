@@ -75,7 +75,9 @@ result<void> server_actors::start() {
   if (auto started = start_raft(); !started)
     return started;
   start_readers();
-  start_autopilot();
+  actors::autopilot::start(host.context,
+                           {readers.front().state_reader, first_autopilot(config.autopilot),
+                            config.state_check_interval});
   start_node_excluder();
   start_check_coordinator();
   start_archives();
@@ -152,20 +154,6 @@ void server_actors::start_readers() {
                        host.own(actors::reads::spawn_state_reader(*host.system, *thread, needs)),
                        router});
   }
-}
-
-void server_actors::start_autopilot() {
-  actors::autopilot::autopilot_needs needs;
-  needs.self = data.id;
-  needs.raft_peer = raft.peer;
-  needs.reader = readers.front().state_reader;
-  needs.pool = members.gossip->lan();
-  needs.find_server = view.raft_peer_finder();
-  needs.unix_now_ns = actors::unix_now_ns;
-  needs.first = first_autopilot(config.autopilot);
-  needs.state_check_interval = config.state_check_interval;
-  host.add_handler<actors::answerer::autopilot>(
-      host.own(actors::autopilot::spawn_autopilot(*host.system, std::move(needs))));
 }
 
 void server_actors::start_archives() {
