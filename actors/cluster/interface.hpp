@@ -45,13 +45,6 @@ using archive_keeper_actor =
                      // INTERNAL: what nobody fetches any more is dropped.
                      caf::reacts_to<m::ArchiveTick>>;
 
-// Saves the state to a folder every so often, while this server leads. Detached: it writes files.
-using snapshot_schedule_actor = caf::typed_actor<
-    // From the raft_peer.
-    caf::reacts_to<m::LeadershipChanged>,
-    // INTERNAL: one may be due.
-    caf::reacts_to<m::ScheduleTick>>;
-
 // Brings a saved state from a file of this agent into the servers. Detached: it reads files.
 using state_restorer_actor = caf::typed_actor<
     // From the gateway. Answered once the state is in use; any failure leaves the one before.

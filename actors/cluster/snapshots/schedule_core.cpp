@@ -2,6 +2,8 @@
 
 #include <algorithm>
 
+#include "actors/runtime/backoff.hpp"
+
 namespace troupe::actors::snapshots {
 
 using std::chrono::nanoseconds;
@@ -32,7 +34,7 @@ void schedule_core::on_saved(schedule_time began, nanoseconds monotonic_now) {
 
 void schedule_core::on_failed(nanoseconds monotonic_now) {
   not_before_ = monotonic_now + std::min(backoff_, interval_);
-  backoff_ = std::min<nanoseconds>(backoff_ * 2, backoff_max);
+  backoff_ = backoff{first_backoff, backoff_max}.next(backoff_);
 }
 
 nanoseconds schedule_core::time_left(nanoseconds monotonic_now) const {

@@ -174,13 +174,7 @@ result<void> server_actors::start_snapshot_schedule() {
   auto schedule = open_schedule(wanted, data.directory->path(), host.ends->descriptor());
   if (!schedule)
     return schedule.error();
-  host.own(
-      actors::snapshots::spawn_snapshot_schedule(*host.system, {.schedule = std::move(*schedule),
-                                                                .datacenter = config.datacenter,
-                                                                .machine = data.storage.machine,
-                                                                .raft_peer = raft.peer,
-                                                                .unix_now_ns = actors::unix_now_ns,
-                                                                .end = host.ends}));
+  actors::snapshots::start_schedule(host.context, {std::move(*schedule), host.ends});
   return {};
 }
 
