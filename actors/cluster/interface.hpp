@@ -41,9 +41,7 @@ using autopilot_actor =
 
 // Saved states on their way to who asked for them, in files of this server. Detached.
 using archive_keeper_actor =
-    caf::typed_actor<caf::replies_to<m::ReadArchive>::with<m::ArchivePiece>,
-                     // INTERNAL: what nobody fetches any more is dropped.
-                     caf::reacts_to<m::ArchiveTick>>;
+    caf::typed_actor<caf::replies_to<m::ReadArchive>::with<m::ArchivePiece>>;
 
 // Brings a saved state from a file of this agent into the servers. Detached: it reads files.
 using state_restorer_actor = caf::typed_actor<

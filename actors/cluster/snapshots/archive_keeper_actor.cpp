@@ -6,18 +6,17 @@
 #include <map>
 #include <utility>
 
-#include <caf/stateful_actor.hpp>
-#include <caf/typed_event_based_actor.hpp>
 #include <unistd.h>
 
 #include "actors/cluster/requests.hpp"
+#include "actors/cluster_view/leadership.hpp"
+#include "actors/runtime/actor_state.hpp"
 #include "actors/runtime/errors.hpp"
-#include "actors/runtime/exceptions.hpp"
-#include "actors/runtime/spawn_metered.hpp"
 #include "actors/system/nameless_file.hpp"
 #include "messages/limit_reached.hpp"
 #include "messages/limits/storage.hpp"
 #include "storage/archive/archive.hpp"
+#include "storage/state_machine.hpp"
 
 namespace troupe::actors::snapshots {
 
@@ -30,43 +29,42 @@ namespace {
 using archive_maker_actor =
     caf::typed_actor<caf::replies_to<m::MakeArchive>::with<m::ArchiveFacts>>;
 
-archive_maker_actor::behavior_type archive_maker(archive_maker_actor::pointer self,
-                                                 std::shared_ptr<storage::state_machine> machine,
-                                                 std::function<std::int64_t()> unix_now_ns,
-                                                 std::string datacenter) {
-  exceptions_are_fatal(*self);
-  return {[machine = std::move(machine), unix_now_ns = std::move(unix_now_ns),
-           datacenter = std::move(datacenter)](
-              const m::MakeArchive& request) -> caf::result<m::ArchiveFacts> {
-    const auto state = storage::read_transaction::open(machine->state());
+class archive_maker : public actor_state<archive_maker_actor> {
+ public:
+  static constexpr const char* name = "archive_maker";
+  using actor_state::actor_state;
+
+  archive_maker_actor::behavior_type start() {
+    return {[this](const m::MakeArchive& request) { return on_make(request.file()); }};
+  }
+
+ private:
+  caf::result<m::ArchiveFacts> on_make(int file) const {
+    const auto state = storage::read_transaction::open(*node_.state);
     if (!state)
       return to_caf(state.error());
-    const int file = request.file();
     auto made = storage::write_archive(
-        *state, file, unix_now_ns(), [file] { return check_space(file); }, datacenter);
+        *state, file, node_.unix_now_ns(), [file] { return check_space(file); }, node_.datacenter);
     if (!made)
       return to_caf(made.error());
     return *std::move(made);
-  }};
-}
+  }
+};
 
-class archive_keeper_state {
+class archive_keeper_state : public actor_state<archive_keeper_actor> {
  public:
-  using pointer = archive_keeper_actor::stateful_pointer<archive_keeper_state>;
   using time_point = std::chrono::steady_clock::time_point;
   static constexpr const char* name = "archive_keeper";
 
-  explicit archive_keeper_state(pointer self) : self_(self) {}
+  using actor_state::actor_state;
 
-  archive_keeper_actor::behavior_type start(archive_keeper_needs needs) {
-    needs_ = std::move(needs);
-    maker_ = self_->spawn<caf::detached + caf::linked>(archive_maker, needs_.machine,
-                                                       needs_.unix_now_ns, needs_.datacenter);
+  archive_keeper_actor::behavior_type start(std::filesystem::path folder) {
+    folder_ = std::move(folder);
+    maker_ = spawn_state<archive_maker, caf::detached>(node_);
+    self_->link_to(maker_);
     return {
         // From a router.
         [this](const m::ReadArchive& request) { return on_read(request); },
-        // From itself.
-        [this](const m::ArchiveTick&) { on_tick(); },
     };
   }
 
@@ -88,16 +86,16 @@ class archive_keeper_state {
       messages::limit_reached<"snapshots_under_way_max">();
       return to_caf({errc::unavailable, "too many snapshot saves in progress: try again"});
     }
-    auto file = nameless_file::make(needs_.folder);
+    auto file = nameless_file::make(folder_);
     if (!file)
       return to_caf(file.error());
-    const auto id = needs_.new_id();
+    const auto id = node_.new_id();
     archives_.emplace(id, archive{*std::move(file), {}, now(), false});
     auto answer = self_->make_response_promise<m::ArchivePiece>();
     const bool is_stale = request.stale();
     m::ReadIndexQuery complete;
     complete.set_local(is_stale);
-    self_->request(needs_.raft_peer, caf::infinite, std::move(complete))
+    self_->request(node_.raft_peer, caf::infinite, std::move(complete))
         .then(
             [this, id, is_stale, answer](const m::ReadIndexReply&) { make(id, is_stale, answer); },
             [this, id, answer](const caf::error& why) { drop(id, why, answer); });
@@ -113,10 +111,10 @@ class archive_keeper_state {
               auto& made = archives_.at(id);
               made.is_whole = true;
               made.meta.set_index(facts.index());
-              made.meta.set_known_leader(needs_.leads->leader_known());
+              made.meta.set_known_leader(node_.leads->leader_known());
               if (is_stale)
                 made.meta.set_last_contact_ms(static_cast<std::uint64_t>(
-                    std::max<std::int64_t>(needs_.leads->last_contact().count(), 0)));
+                    std::max<std::int64_t>(node_.leads->last_contact().count(), 0)));
               made.meta.set_consistency(is_stale ? m::STALE : m::LEADER);
               auto first = read_piece(id, 0);
               if (first)
@@ -152,40 +150,29 @@ class archive_keeper_state {
     if (piece.is_last())
       archives_.erase(found);
     else
-      tick_later();
+      tick_.fire_within(limits::snapshot_unused_max);
     return piece;
   }
 
   void on_tick() {
-    ticks_ = false;
     std::erase_if(archives_, [this](const auto& one) {
       return one.second.is_whole && now() - one.second.used >= limits::snapshot_unused_max;
     });
     if (!archives_.empty())
-      tick_later();
+      tick_.fire_within(limits::snapshot_unused_max);
   }
 
-  void tick_later() {
-    if (!std::exchange(ticks_, true))
-      self_->delayed_send(self_, limits::snapshot_unused_max, m::ArchiveTick{});
-  }
-
-  time_point now() const { return self_->clock().now(); }
-
-  pointer self_;
-  archive_keeper_needs needs_;
+  std::filesystem::path folder_;
   archive_maker_actor maker_;
   std::map<std::string, archive> archives_;
-  bool ticks_ = false;
+  timer tick_{*self_, [this] { on_tick(); }};
 };
 
 }  // namespace
 
-archive_keeper_actor spawn_archive_keeper(caf::actor_system& system, archive_keeper_needs needs) {
-  return spawn_metered<caf::detached>(
-      system, [needs = std::move(needs)](archive_keeper_state::pointer self) mutable {
-        return self->state.start(std::move(needs));
-      });
+void start_archives(const node_context& node, std::filesystem::path folder) {
+  node.serve<answerer::archives>(
+      spawn_state<archive_keeper_state, caf::detached>(node, std::move(folder)));
 }
 
 }  // namespace troupe::actors::snapshots

@@ -248,7 +248,6 @@ struct server_actors : node_base, server_handles {
   void start_readers();
   void start_node_excluder();
   void start_check_coordinator();
-  void start_archives();
   void start_peering();
   messages::result<void> start_snapshot_schedule();
 };

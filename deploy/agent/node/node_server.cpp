@@ -80,7 +80,7 @@ result<void> server_actors::start() {
                             config.state_check_interval});
   start_node_excluder();
   start_check_coordinator();
-  start_archives();
+  actors::snapshots::start_archives(host.context, data.directory->path());
   if (config.drill.empty())
     start_peering();
   return start_snapshot_schedule();
@@ -154,17 +154,6 @@ void server_actors::start_readers() {
                        host.own(actors::reads::spawn_state_reader(*host.system, *thread, needs)),
                        router});
   }
-}
-
-void server_actors::start_archives() {
-  host.add_handler<actors::answerer::archives>(host.own(
-      actors::snapshots::spawn_archive_keeper(*host.system, {.machine = data.storage.machine,
-                                                             .folder = data.directory->path(),
-                                                             .raft_peer = raft.peer,
-                                                             .leads = &view.leads,
-                                                             .new_id = random_uuid,
-                                                             .unix_now_ns = actors::unix_now_ns,
-                                                             .datacenter = config.datacenter})));
 }
 
 result<void> server_actors::start_snapshot_schedule() {
