@@ -46,9 +46,7 @@ using archive_keeper_actor =
 // Brings a saved state from a file of this agent into the servers. Detached: it reads files.
 using state_restorer_actor = caf::typed_actor<
     // From the gateway. Answered once the state is in use; any failure leaves the one before.
-    caf::replies_to<m::RestoreArchive>::with<m::RestoreReport>,
-    // INTERNAL: the present step is sent again.
-    caf::reacts_to<m::RestoreTick>>;
+    caf::replies_to<m::RestoreArchive>::with<m::RestoreReport>>;
 
 static_assert(are_told_who_asks<autopilot_actor, archive_keeper_actor, state_restorer_actor>);
 

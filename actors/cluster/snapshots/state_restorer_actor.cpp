@@ -5,13 +5,10 @@
 #include <optional>
 #include <utility>
 
-#include <caf/stateful_actor.hpp>
-#include <caf/typed_event_based_actor.hpp>
-
 #include "actors/cluster/snapshots/restore_source.hpp"
 #include "actors/rpc/writes.hpp"
+#include "actors/runtime/actor_state.hpp"
 #include "actors/runtime/errors.hpp"
-#include "actors/runtime/spawn_metered.hpp"
 #include "actors/telemetry/log.hpp"
 #include "messages/cluster/feature_level.hpp"
 #include "messages/command.pb.h"
@@ -47,21 +44,18 @@ bool may_pass(errc why) {
   }
 }
 
-class state_restorer_state {
+class state_restorer_state : public actor_state<state_restorer_actor> {
  public:
-  using pointer = state_restorer_actor::stateful_pointer<state_restorer_state>;
   using time_point = std::chrono::steady_clock::time_point;
   static constexpr const char* name = "state_restorer";
 
-  explicit state_restorer_state(pointer self) : self_(self) {}
+  using actor_state::actor_state;
 
-  state_restorer_actor::behavior_type start(state_restorer_needs needs) {
-    needs_ = std::move(needs);
+  state_restorer_actor::behavior_type start(state_restorer_settings settings) {
+    settings_ = std::move(settings);
     return {
         // From the gateway.
         [this](const m::RestoreArchive& request) { return on_restore(request); },
-        // From itself.
-        [this](const m::RestoreTick&) { send(); },
     };
   }
 
@@ -84,14 +78,14 @@ class state_restorer_state {
   // Another datacenter may not be there, or refuse it, which is told before what is wrong with the
   // file: it is asked to give up what it has not begun.
   caf::result<m::RestoreReport> on_restore(const m::RestoreArchive& request) {
-    if (const auto sent = needs_.upload ? needs_.upload(request) : std::nullopt)
+    if (const auto sent = settings_.upload ? settings_.upload(request) : std::nullopt)
       return *sent ? caf::result<m::RestoreReport>(m::RestoreReport()) : to_caf(sent->error());
     auto promise = self_->make_response_promise<m::RestoreReport>();
     if (request.context().datacenter().empty()) {
       begin(request, promise);
       return promise;
     }
-    self_->request(needs_.router, caf::infinite, giving_up(needs_.new_id(), request.context()))
+    self_->request(node_.router, caf::infinite, giving_up(node_.new_id(), request.context()))
         .then([this, request, promise](const m::CommandResult&) { begin(request, promise); },
               [promise](const caf::error& why) mutable { promise.deliver(why); });
     return promise;
@@ -105,7 +99,7 @@ class state_restorer_state {
       return;
     }
     now_.emplace(
-        restore{needs_.new_id(), request.context(), *std::move(file), promise, std::move(report)});
+        restore{node_.new_id(), request.context(), *std::move(file), promise, std::move(report)});
     now_->context.clear_ticket();
     now_->context.set_patience_ms(step_patience.count());
     log::info("snapshots: restoring the snapshot of index {}", now_->file->facts().index());
@@ -120,9 +114,9 @@ class state_restorer_state {
       return m::failure{errc::unavailable, "this agent is restoring another snapshot: try again"};
     const auto& target = request.context().datacenter();
     auto source = open_restore_source(request.path(),
-                                      {.scratch = needs_.data_dir,
-                                       .unix_now_ns = needs_.unix_now_ns(),
-                                       .datacenter = target.empty() ? needs_.datacenter : target,
+                                      {.scratch = settings_.data_dir,
+                                       .unix_now_ns = node_.unix_now_ns(),
+                                       .datacenter = target.empty() ? node_.datacenter : target,
                                        .force = request.force()});
     if (!source)
       return source.error();
@@ -134,7 +128,7 @@ class state_restorer_state {
   void take_step(m::RestoreState step) {
     step.set_id(now_->id);
     now_->step = std::move(step);
-    now_->since = self_->clock().now();
+    now_->since = now();
     send();
   }
 
@@ -152,7 +146,7 @@ class state_restorer_state {
       *command.mutable_newer_restore() = now_->step;
     else
       *command.mutable_restore() = now_->step;
-    self_->request(needs_.router, caf::infinite, std::move(proposal))
+    self_->request(node_.router, caf::infinite, std::move(proposal))
         .then(
             [this](const m::CommandResult& outcome) {
               if (outcome.error().empty())
@@ -165,7 +159,7 @@ class state_restorer_state {
 
   // Without a leader, or over a rate limit, from the beginning nothing is lost if it is told.
   void on_failed(const m::failure& why) {
-    const bool is_late = self_->clock().now() - now_->since >= limits::snapshot_restore_patience;
+    const bool is_late = now() - now_->since >= limits::snapshot_restore_patience;
     const bool is_refused = why.code == errc::no_leader || why.code == errc::too_many_requests ||
                             why.reason == m::error_reason::rate_limited;
     // The staged rows hold the space that other writes lack.
@@ -174,7 +168,7 @@ class state_restorer_state {
       return end(why);
     now_->has_begun = now_->has_begun || why.code != errc::no_leader;
     now_->may_be_done = now_->step.has_finish();
-    self_->delayed_send(self_, pause_between_tries, m::RestoreTick{});
+    self_->after(pause_between_tries, [this] { send(); });
   }
 
   void on_taken() {
@@ -183,7 +177,7 @@ class state_restorer_state {
       log::info("snapshots: restored the snapshot of index {}", now_->file->facts().index());
       return end({});
     }
-    auto next = storage::next_restore_step(*now_->file, now_->pieces++, needs_.unix_now_ns());
+    auto next = storage::next_restore_step(*now_->file, now_->pieces++, node_.unix_now_ns());
     if (!next)
       return end(next.error());
     take_step(*std::move(next));
@@ -218,22 +212,18 @@ class state_restorer_state {
 
   // If nobody hears that, the servers forget what they have got after a while.
   void abandon(const restore& over) {
-    self_->request(needs_.router, caf::infinite, giving_up(over.id, over.context))
+    self_->request(node_.router, caf::infinite, giving_up(over.id, over.context))
         .then([](const m::CommandResult&) {}, [](const caf::error&) {});
   }
 
-  pointer self_;
-  state_restorer_needs needs_;
+  state_restorer_settings settings_;
   std::optional<restore> now_;
 };
 
 }  // namespace
 
-state_restorer_actor spawn_state_restorer(caf::actor_system& system, state_restorer_needs needs) {
-  return spawn_metered<caf::detached>(
-      system, [needs = std::move(needs)](state_restorer_state::pointer self) mutable {
-        return self->state.start(std::move(needs));
-      });
+state_restorer_actor start_restorer(const node_context& node, state_restorer_settings settings) {
+  return node.own(spawn_state<state_restorer_state, caf::detached>(node, std::move(settings)));
 }
 
 }  // namespace troupe::actors::snapshots

@@ -4,28 +4,21 @@
 // them in its place. Each may be sent again, so a leader that dies on the way only holds it up.
 #pragma once
 
-#include <cstdint>
 #include <filesystem>
 #include <functional>
 #include <optional>
-#include <string>
-
-#include <caf/actor_system.hpp>
 
 #include "actors/cluster/interface.hpp"
+#include "actors/runtime/node_context.hpp"
 
 namespace troupe::actors::snapshots {
 
-struct state_restorer_needs {
-  router_actor router;
-  std::function<std::string()> new_id;
-  std::function<std::int64_t()> unix_now_ns;
+struct state_restorer_settings {
   std::filesystem::path data_dir = {};  // where a Consul snapshot is converted
-  std::string datacenter = {};          // the agent's
   // Sends the file itself if the servers run Consul, and blocks meanwhile. Unset: they do not.
   std::function<std::optional<m::result<void>>(const m::RestoreArchive&)> upload = nullptr;
 };
 
-state_restorer_actor spawn_state_restorer(caf::actor_system& system, state_restorer_needs needs);
+state_restorer_actor start_restorer(const node_context& node, state_restorer_settings settings);
 
 }  // namespace troupe::actors::snapshots

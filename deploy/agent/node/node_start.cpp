@@ -112,13 +112,7 @@ void agent_actors::start_restorer() {
   const auto upload = [link, servers = rpc.view.servers](const messages::RestoreArchive& request) {
     return actors::consul::upload_snapshot(link, *servers, request);
   };
-  restorer = host.own(
-      actors::snapshots::spawn_state_restorer(*host.system, {.router = rpc.routers.front(),
-                                                             .new_id = random_uuid,
-                                                             .unix_now_ns = actors::unix_now_ns,
-                                                             .data_dir = data.directory->path(),
-                                                             .datacenter = config.datacenter,
-                                                             .upload = upload}));
+  restorer = actors::snapshots::start_restorer(host.context, {data.directory->path(), upload});
 }
 
 void agent_actors::start_leaves() {
