@@ -1,7 +1,11 @@
 // The actors that look after a datacenter's servers and snapshots.
 #pragma once
 
+#include <memory>
+#include <vector>
+
 #include "actors/rpc/interface.hpp"
+#include "messages/catalog/catalog.pb.h"
 #include "messages/cluster/autopilot.pb.h"
 #include "messages/cluster/monitor.pb.h"
 #include "messages/cluster/restore.pb.h"
@@ -9,18 +13,26 @@
 #include "messages/gossip/gossip.pb.h"
 #include "messages/proposal.pb.h"
 
+namespace troupe::messages {
+class ConfigEntry;  // NOLINT(readability-identifier-naming)
+}
+
 namespace troupe::actors {
+
+// The leader's settings that a reload replaces.
+struct reloaded_duties {
+  m::Node self;
+  std::vector<std::shared_ptr<const m::ConfigEntry>> bootstrap_entries;
+};
 
 // What only the leader does: members into the catalog, the first certificate authority, tombstones.
 using leader_duties_actor = caf::typed_actor<
-    // From the raft_peer.
-    caf::reacts_to<m::LeadershipChanged>,
     // From the gossip_member: who came, changed, failed or left.
     caf::reacts_to<m::MemberEvent>,
     // From the state machine: the whole state is another one.
     caf::reacts_to<m::ChangeSet>,
-    // INTERNAL: the next round of duties is due.
-    caf::reacts_to<m::DutyTick>>;
+    // From the node.
+    caf::reacts_to<reloaded_duties>>;
 
 // Which servers the datacenter has: tells the links, begins a fresh datacenter, and where this
 // server leads brings who came or left into the Raft configuration. On client agents it only tells.
@@ -65,3 +77,5 @@ template <>
 struct handler<answerer::cluster_monitor> : std::type_identity<cluster_monitor_actor> {};
 
 }  // namespace troupe::actors
+
+CAF_ALLOW_UNSAFE_MESSAGE_TYPE(troupe::actors::reloaded_duties)

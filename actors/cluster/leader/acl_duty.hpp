@@ -42,9 +42,9 @@ class acl_duty {
     if (first_access_done_ < first.size())
       return propose_access(first[first_access_done_]);
     leader_->template ask<m::AclTokens>(
-        leader_->needs_.router, m::AclTokensQuery{},
+        leader_->node_.router, m::AclTokensQuery{},
         [this](const m::AclTokens& all) {
-          const auto now_ns = leader_->needs_.unix_now_s() * 1'000'000'000;
+          const auto now_ns = leader_->unix_now_s() * 1'000'000'000;
           const bool any_over =
               std::any_of(all.tokens().begin(), all.tokens().end(), [&](const auto& token) {
                 return token.expiration_time() != 0 && token.expiration_time() <= now_ns;
@@ -71,15 +71,15 @@ class acl_duty {
   // deletion.
   void check_for_restore() {
     leader_->template ask<m::AclTokens>(
-        leader_->needs_.router, m::AclTokensQuery{},
+        leader_->node_.router, m::AclTokensQuery{},
         [this](const m::AclTokens& all) {
           const auto restored = all.meta().restored();
           const bool is_of_this_term = last_restore_.value_or(restored) != restored;
           std::vector<m::Command> commands;
           if (is_of_this_term || (restored != 0 && all.meta().index() == restored))
-            commands = access_after_restore(leader_->settings_.initial_management,
-                                            leader_->needs_.new_id(),
-                                            leader_->needs_.unix_now_s() * 1'000'000'000);
+            commands =
+                access_after_restore(leader_->settings_.initial_management, leader_->node_.new_id(),
+                                     leader_->unix_now_s() * 1'000'000'000);
           restore_access(std::move(commands), restored);
         },
         [this](const caf::error& why) { failed("failed to list ACL tokens", why); });
@@ -95,7 +95,7 @@ class acl_duty {
     *proposal.mutable_command() = std::move(commands.front());
     commands.erase(commands.begin());
     leader_->template ask<m::CommandResult>(
-        leader_->needs_.raft_peer, std::move(proposal),
+        leader_->node_.raft_peer, std::move(proposal),
         [this, commands, restored](const m::CommandResult& outcome) {
           if (outcome.error().empty())
             log::warn("acl: added the token of acl.tokens.initial_management after a restore");
@@ -118,7 +118,7 @@ class acl_duty {
       failed("failed to set up ACLs", why);
     };
     leader_->template ask<m::AclNodeTrust>(
-        leader_->needs_.router, m::AclNodeTrustQuery{},
+        leader_->node_.router, m::AclNodeTrustQuery{},
         [this, checked, retry](const m::AclNodeTrust& trust) {
           warn_of(acl_warnings(trust));
           if (trust.has_settings())
@@ -136,13 +136,13 @@ class acl_duty {
       log::warn("acl: failed to check stored definitions: {}", text_of(why));
     };
     leader_->template ask<m::AclPolicies>(
-        leader_->needs_.router, m::AclPoliciesQuery{},
+        leader_->node_.router, m::AclPoliciesQuery{},
         [](const m::AclPolicies& all) { warn_of(acl_warnings(all)); }, skipped);
     leader_->template ask<m::AclAuthMethods>(
-        leader_->needs_.router, m::AclAuthMethodsQuery{},
+        leader_->node_.router, m::AclAuthMethodsQuery{},
         [this, skipped](const m::AclAuthMethods& methods) {
           leader_->template ask<m::AclBindingRules>(
-              leader_->needs_.router, m::AclBindingRulesQuery{},
+              leader_->node_.router, m::AclBindingRulesQuery{},
               [methods](const m::AclBindingRules& rules) { warn_of(acl_warnings(methods, rules)); },
               skipped);
         },
@@ -159,7 +159,7 @@ class acl_duty {
     m::Propose proposal;
     *proposal.mutable_command() = std::move(command);
     leader_->template ask<m::CommandResult>(
-        leader_->needs_.router, std::move(proposal),
+        leader_->node_.router, std::move(proposal),
         [this](const m::CommandResult&) {
           ++first_access_done_;
           done();

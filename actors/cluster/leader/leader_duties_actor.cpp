@@ -6,8 +6,6 @@
 #include <vector>
 
 #include <caf/actor_clock.hpp>
-#include <caf/stateful_actor.hpp>
-#include <caf/typed_event_based_actor.hpp>
 
 #include "actors/authorization/own_request.hpp"
 #include "actors/catalog/requests.hpp"
@@ -19,12 +17,10 @@
 #include "actors/config_entry/requests.hpp"
 #include "actors/mesh/ca/requests.hpp"
 #include "actors/mesh/ca/root_review.hpp"
-#include "actors/rpc/hold_timeout.hpp"
 #include "actors/rpc/writes.hpp"
+#include "actors/runtime/actor_state.hpp"
 #include "actors/runtime/backoff.hpp"
 #include "actors/runtime/errors.hpp"
-#include "actors/runtime/next_tick.hpp"
-#include "actors/runtime/spawn_metered.hpp"
 #include "actors/telemetry/log.hpp"
 #include "messages/ca/authority.hpp"
 #include "messages/ca/lifecycle.hpp"
@@ -38,37 +34,35 @@ namespace {
 
 constexpr auto request_margin = std::chrono::seconds{3};
 
-class leader_duties_state {
+class leader_duties_state : public actor_state<leader_duties_actor> {
  public:
-  using pointer = leader_duties_actor::stateful_pointer<leader_duties_state>;
   using time_point = std::chrono::steady_clock::time_point;
   static constexpr const char* name = "leader_duties";
 
-  explicit leader_duties_state(pointer self) : self_(self) {}
+  using actor_state::actor_state;
 
-  leader_duties_actor::behavior_type start(leader_duties_settings settings,
-                                           leader_duties_needs needs) {
+  leader_duties_actor::behavior_type start(leader_duties_settings settings) {
     settings_ = std::move(settings);
-    needs_ = std::move(needs);
     members_.emplace(settings_.members, settings_.self, now());
-    self_->send(needs_.raft_peer, m::SubscribeToLeadership{});
-    if (needs_.pool)
-      self_->send(needs_.pool, m::SubscribeToMembers{});
-    if (needs_.state_machine)
-      self_->send(needs_.state_machine, subscription_to_everything());
+    self_->on_leadership([this] { on_leadership(); });
+    if (node_.pool)
+      self_->send(node_.pool, m::SubscribeToMembers{});
+    if (node_.state_machine)
+      self_->send(node_.state_machine, subscription_to_everything());
     return {
-        // From the raft_peer.
-        [this](const m::LeadershipChanged& change) { on_leadership(change); },
         // From the gossip_member.
         [this](const m::MemberEvent& event) { on_member_event(event); },
         // From the state machine.
         [this](const m::ChangeSet&) {
-          if (leads_)  // a follower's state is also replaced when it only catches up
+          if (self_->leads())  // a follower's state is also replaced when it only catches up
             members_->on_restore(now());
           begin_anew();
         },
-        // From its own timer.
-        [this](const m::DutyTick&) { on_tick(); },
+        // From the node.
+        [this](const reloaded_duties& reloaded) {
+          reloaded_ = reloaded;
+          run_what_is_due();
+        },
     };
   }
 
@@ -81,21 +75,15 @@ class leader_duties_state {
     bool under_way = false;
   };
 
-  void on_leadership(const m::LeadershipChanged& change) {
-    const bool same = change.is_leader() == leads_ && change.term() == term_;
-    if (same)
-      return;
-    term_ = change.term();
-    leads_ = change.is_leader();
+  void on_leadership() {
     acls_.on_new_term();
     begin_anew();
   }
 
   void begin_anew() {
-    // Answers to what an earlier leadership asked no longer count.
-    ++leadership_;
+    self_->discard_term_work();  // a restore begins no new term
     timetable_ = {};
-    const auto due = leads_ ? now() : time_point::max();
+    const auto due = self_->leads() ? now() : time_point::max();
     members_->stop();
     member_retry_ = {};
     member_round_ = tombstones_ = {.due = due};
@@ -117,9 +105,9 @@ class leader_duties_state {
 
   // Not during an attempt, whose responses refer to the queue.
   void adopt_reload() {
-    const auto reloaded = needs_.reloaded->load();
-    if (entries_.under_way || std::exchange(adopted_, reloaded) == reloaded)
+    if (entries_.under_way || !reloaded_)
       return;
+    const auto reloaded = std::exchange(reloaded_, std::nullopt);
     members_->set_self(reloaded->self);
     settings_.bootstrap_entries = reloaded->bootstrap_entries;
     queue_bootstrap_entries();
@@ -128,19 +116,14 @@ class leader_duties_state {
   void on_member_event(const m::MemberEvent& event) {
     members_->take(event, now());
     // An event without members means that other servers are foreign now.
-    if (leads_)
+    if (self_->leads())
       member_round_.due = std::min(member_round_.due,
                                    event.members().empty() ? now() : members_->next_round(now()));
     run_what_is_due();
   }
 
-  void on_tick() {
-    tick_.came(now());
-    run_what_is_due();
-  }
-
   void run_what_is_due() {
-    if (!leads_)
+    if (!self_->leads())
       return;
     adopt_reload();
     if (begin(member_round_))
@@ -190,16 +173,9 @@ class leader_duties_state {
   // Asks, and goes on only under the leadership that asked.
   template <class Answer, class Target, class Request, class Then, class Otherwise>
   void ask(const Target& target, Request query, Then then, Otherwise otherwise) {
-    self_->request(target, timeout_after_hold(request_margin), as_this_node(std::move(query)))
-        .then(
-            [this, asked_in = leadership_, then](const Answer& answer) {
-              if (asked_in == leadership_)
-                then(answer);
-            },
-            [this, asked_in = leadership_, otherwise](const caf::error& why) {
-              if (asked_in == leadership_)
-                otherwise(why);
-            });
+    self_->request(target, node_.timeout_after_hold(request_margin), as_this_node(std::move(query)))
+        .then(self_->in_term([then](const Answer& answer) { then(answer); }),
+              self_->in_term([otherwise](const caf::error& why) { otherwise(why); }));
   }
 
   template <class Then, class Otherwise>
@@ -207,7 +183,7 @@ class leader_duties_state {
     m::Propose proposal;
     *proposal.mutable_command() = std::move(command);
     ask<m::CommandResult>(
-        needs_.router, std::move(proposal),
+        node_.router, std::move(proposal),
         [then, otherwise](const m::CommandResult& outcome) {
           if (outcome.error().empty())
             then(outcome);
@@ -226,7 +202,7 @@ class leader_duties_state {
     query.set_state("any");
     query.set_check_id(std::string(m::serf_health_id));
     ask<m::HealthChecks>(
-        needs_.router, std::move(query),
+        node_.router, std::move(query),
         [this](const m::HealthChecks& checks) {
           members_->begin_round(checks);
           done(member_round_,
@@ -249,7 +225,7 @@ class leader_duties_state {
   }
 
   void propose_member_updates() {
-    const auto catalog = storage::read_transaction::open(*needs_.state);
+    const auto catalog = storage::read_transaction::open(*node_.state);
     if (!catalog) {
       members_->stop();
       return delay(member_round_, "failed to read the catalog", to_caf(catalog.error()));
@@ -290,7 +266,7 @@ class leader_duties_state {
     query.set_kind(m::config_entries::kind_of(*entry));
     query.set_name(m::config_entries::name_of(*entry));
     ask<m::ConfigEntries>(
-        needs_.router, std::move(query),
+        node_.router, std::move(query),
         [this](const m::ConfigEntries& found) {
           if (found.entries().empty())
             return create_bootstrap_entry();
@@ -340,7 +316,7 @@ class leader_duties_state {
 
   void ensure_authority() {
     ask<m::CaRoots>(
-        needs_.router, m::CaRootsQuery{},
+        node_.router, m::CaRootsQuery{},
         [this](const m::CaRoots& roots) {
           if (!roots.active_root_id().empty())
             return maintain_roots(roots);
@@ -355,20 +331,20 @@ class leader_duties_state {
   }
 
   std::optional<m::CaRootSet> local_ca() const {
-    return needs_.local_ca ? needs_.local_ca() : std::nullopt;
+    return settings_.local_ca ? settings_.local_ca() : std::nullopt;
   }
 
   // A federated secondary begins with the intermediate that the primary gave its first server.
   void make_authority() {
     const auto local = local_ca();
-    auto root = local && !m::certificates::has_expired(local->root(), needs_.unix_now_s())
+    auto root = local && !m::certificates::has_expired(local->root(), unix_now_s())
                     ? m::result<m::CaRootSet>(*local)
                     : m::certificates::first_root(settings_.ca_settings, settings_.ca_cluster_id,
-                                                  needs_.unix_now_s());
+                                                  unix_now_s());
     if (!root) {
       log::warn("leader: ignoring connect.ca_config and initializing the CA with defaults: {}",
                 root.error().detail);
-      root = m::certificates::first_root({}, settings_.ca_cluster_id, needs_.unix_now_s());
+      root = m::certificates::first_root({}, settings_.ca_cluster_id, unix_now_s());
     }
     if (!root) {
       failed(authority_, "failed to initialize the CA", to_caf(root.error()));
@@ -382,17 +358,17 @@ class leader_duties_state {
   }
 
   void maintain_roots(const m::CaRoots& roots) {
-    auto change = review_roots(
-        roots, local_ca(), {settings_.signs_nodes, settings_.is_secondary, needs_.unix_now_s()});
+    auto change = review_roots(roots, local_ca(),
+                               {settings_.signs_nodes, settings_.is_secondary, unix_now_s()});
     if (!change) {
-      if (const auto notice = expiry_.due(roots, needs_.unix_now_s()); notice && notice->expired)
+      if (const auto notice = expiry_.due(roots, unix_now_s()); notice && notice->expired)
         log::error("connect.ca: {}", notice->text);
       else if (notice)
         log::warn("connect.ca: {}", notice->text);
       return configure_authority();
     }
     ask<m::CaConfigured>(
-        needs_.router, std::move(change->request),
+        node_.router, std::move(change->request),
         [this, outcome = change->outcome](const m::CaConfigured&) {
           log::info("connect.ca: {}", outcome);
           configure_authority();
@@ -414,7 +390,7 @@ class leader_duties_state {
     configure.set_only_first(true);
     *configure.mutable_wanted()->mutable_config() = settings_.ca_settings;
     ask<m::CaConfigured>(
-        needs_.router, std::move(configure), [looked_at](const m::CaConfigured&) { looked_at(); },
+        node_.router, std::move(configure), [looked_at](const m::CaConfigured&) { looked_at(); },
         [this, looked_at](const caf::error& why) {
           if (from_caf(why).code != m::errc::failed)
             return failed(authority_, "connect.ca_config", why);
@@ -427,7 +403,7 @@ class leader_duties_state {
 
   void look_at_tombstones() {
     ask<m::RaftStatus>(
-        needs_.raft_peer, m::RaftStatusQuery{},
+        node_.raft_peer, m::RaftStatusQuery{},
         [this](const m::RaftStatus& status) { reap_tombstones(status.applied_index()); },
         [this](const caf::error& why) {
           failed(tombstones_, "failed to read the applied index", why);
@@ -455,7 +431,7 @@ class leader_duties_state {
 
   // -- time ----------------------------------------------------------------------
 
-  time_point now() const { return self_->clock().now(); }
+  std::int64_t unix_now_s() const { return node_.unix_now_ns() / 1'000'000'000; }
 
   void schedule_tick() {
     auto next = members_->next_due();
@@ -464,16 +440,12 @@ class leader_duties_state {
       if (!what->under_way)
         next = std::min(next, what->due);
     }
-    tick_.send_at(self_, next);
+    tick_.fire_by(next);
   }
 
-  pointer self_;
   leader_duties_settings settings_;
-  leader_duties_needs needs_;
-  std::shared_ptr<const reloaded_duties> adopted_;
-  bool leads_ = false;
-  std::uint64_t term_ = 0;
-  std::uint64_t leadership_ = 0;  // counts its changes
+  std::optional<reloaded_duties> reloaded_;  // not adopted yet
+
   duty member_round_;
   duty member_retry_;
   duty authority_;
@@ -487,17 +459,13 @@ class leader_duties_state {
   expiry_announcer expiry_;
   std::optional<member_reconciler> members_;
   tombstone_timetable timetable_;
-  next_tick<m::DutyTick> tick_;
+  timer tick_{*self_, [this] { run_what_is_due(); }};
 };
 
 }  // namespace
 
-leader_duties_actor spawn_leader_duties(caf::actor_system& system, leader_duties_settings settings,
-                                        leader_duties_needs needs) {
-  return spawn_metered(system, [settings = std::move(settings), needs = std::move(needs)](
-                                   leader_duties_state::pointer self) mutable {
-    return self->state.start(std::move(settings), std::move(needs));
-  });
+leader_duties_actor start_leader_duties(const node_context& node, leader_duties_settings settings) {
+  return node.own(spawn_state<leader_duties_state>(node, std::move(settings)));
 }
 
 }  // namespace troupe::actors

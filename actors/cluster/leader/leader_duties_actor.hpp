@@ -5,25 +5,16 @@
 #pragma once
 
 #include <chrono>
-#include <cstdint>
 #include <functional>
 #include <memory>
 #include <optional>
 #include <string>
 #include <vector>
 
-#include <caf/actor_system.hpp>
-
 #include "actors/cluster/interface.hpp"
 #include "actors/cluster/leader/member_reconciler.hpp"
-#include "actors/gossip_member/interface.hpp"
-#include "actors/raft_peer/interface.hpp"
-#include "actors/runtime/latest.hpp"
+#include "actors/runtime/node_context.hpp"
 #include "messages/limits/kv.hpp"
-
-namespace troupe::messages {
-class ConfigEntry;  // NOLINT(readability-identifier-naming)
-}  // namespace troupe::messages
 
 namespace troupe::actors {
 
@@ -46,31 +37,10 @@ struct leader_duties_settings {
   // A duty that failed is tried again after this, twice as much each time up to the maximum.
   std::chrono::nanoseconds retry_min = std::chrono::milliseconds{50};
   std::chrono::nanoseconds retry_max = std::chrono::seconds{10};
-};
-
-// The settings that a reload replaces.
-struct reloaded_duties {
-  m::Node self;
-  std::vector<std::shared_ptr<const m::ConfigEntry>> bootstrap_entries;
-};
-
-struct leader_duties_needs {
-  raft_peer_actor raft_peer;  // subscribed to for the leadership, asked for the applied index
-  router_actor router;
-  const storage::environment* state = nullptr;
-  std::function<std::int64_t()> unix_now_s;
-  gossip_member_actor pool = {};  // subscribed to for its members
-  // Tells when the state is replaced by a saved one, which lacks what was done since.
-  state_machine_actor state_machine = {};
   // The CA on this server's disk, with its key, if there is one.
   std::function<std::optional<m::CaRootSet>()> local_ca = {};
-  // Send a DutyTick after storing a value.
-  std::shared_ptr<const latest<reloaded_duties>> reloaded =
-      std::make_shared<latest<reloaded_duties>>();
-  std::function<std::string()> new_id = {};  // needed with initial_management
 };
 
-leader_duties_actor spawn_leader_duties(caf::actor_system& system, leader_duties_settings settings,
-                                        leader_duties_needs needs);
+leader_duties_actor start_leader_duties(const node_context& node, leader_duties_settings settings);
 
 }  // namespace troupe::actors

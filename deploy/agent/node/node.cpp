@@ -156,7 +156,7 @@ result<void> node::parts::start(callbacks tell) {
   if (auto started = local.start_self(); !started)
     return started;
   if (config.server)
-    server.start_leader_duties(rpc.routers.front());
+    server.start_leader_duties();
   local.start_keeper(with_quorum_check(server.departure(), std::move(tell.on_leave)));
   local.start_leaves();
   local.start_mesh();

@@ -234,12 +234,11 @@ struct server_actors : node_base, server_handles {
       std::make_shared<actors::replication::status_board>();
   shared_latest<messages::AclReplication> acl_replication =
       make_latest(std::make_shared<const messages::AclReplication>());
-  shared_latest<actors::reloaded_duties> reloaded_duties = make_latest<actors::reloaded_duties>();
   std::shared_ptr<actors::net::socket_claim> peering_claim = {};  // null: this agent does not peer
 
   messages::result<void> start();
   void start_replicators(const actors::router_actor& router);
-  void start_leader_duties(const actors::router_actor& router);
+  void start_leader_duties();
   std::optional<raft_departure> departure() const;  // unset on a client agent
   void apply(const agent_config& wanted) const;     // any thread
 
@@ -334,7 +333,7 @@ struct agent_actors : node_base, agent_handles {
  private:
   messages::result<void> give_telemetry(actors::agent_self_needs& needs);
   void apply(const agent_config& wanted) const;
-  void publish_reload(const agent_config& in_effect);
+  void publish_reload(const agent_config& in_effect, const actors::leader_duties_actor& leader);
   void release_sidecar_hosts();
 };
 

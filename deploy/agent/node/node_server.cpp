@@ -234,7 +234,7 @@ void server_actors::start_replicators(const actors::router_actor& router) {
                                                {config.token_replication, acl_replication}));
 }
 
-void server_actors::start_leader_duties(const actors::router_actor& router) {
+void server_actors::start_leader_duties() {
   actors::leader_duties_settings settings_of_it;
   settings_of_it.self = catalog_node(config, data.id);
   settings_of_it.connect_enabled = config.connect.enabled;
@@ -255,12 +255,8 @@ void server_actors::start_leader_duties(const actors::router_actor& router) {
   // Servers that start from a snapshot may meet each other long before its agents find them.
   if (auto& hearing = settings_of_it.members.hearing; !config.snapshot_digest.empty())
     hearing.silence_max = hearing.silence_after_meeting = hearing.silence_after_restore;
-  duties = host.own(actors::spawn_leader_duties(
-      *host.system, std::move(settings_of_it),
-      {raft.peer, router, &data.storage.machine->state(),
-       [] { return actors::unix_now_ns() / 1'000'000'000; }, members.gossip->lan(),
-       raft.state_machine, [path = data.directory->path()] { return load_local_ca(path); },
-       reloaded_duties, random_uuid}));
+  settings_of_it.local_ca = [path = data.directory->path()] { return load_local_ca(path); };
+  duties = actors::start_leader_duties(host.context, std::move(settings_of_it));
 }
 
 }  // namespace troupe::agent

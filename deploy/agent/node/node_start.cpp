@@ -174,13 +174,14 @@ void agent_actors::apply(const agent_config& wanted) const {
 }
 
 // To the actors that were given these settings at their start.
-void agent_actors::publish_reload(const agent_config& in_effect) {
+void agent_actors::publish_reload(const agent_config& in_effect,
+                                  const actors::leader_duties_actor& leader) {
   reloaded_self->store(std::make_shared<messages::AgentSelf>(self_description(in_effect, data.id)));
-  auto for_leader = std::make_shared<actors::reloaded_duties>();
-  for_leader->self = catalog_node(in_effect, data.id);
+  actors::reloaded_duties for_leader{catalog_node(in_effect, data.id), {}};
   if (data.is_primary())
-    for_leader->bootstrap_entries = in_effect.bootstrap_entries;
-  server.reloaded_duties->store(std::move(for_leader));
+    for_leader.bootstrap_entries = in_effect.bootstrap_entries;
+  if (leader)
+    caf::anon_send(leader, std::move(for_leader));
   // With a DNS listener, invalid settings have already failed the reload.
   if (auto answers = dns_settings_of(in_effect))
     resolvers.publish(*std::move(answers));
@@ -194,10 +195,8 @@ void agent_actors::start_keeper(std::function<messages::result<void>()> on_leave
   const auto on_reload = [this, leader = server.duties,
                           excluder = server.excluder](const agent_config& wanted) {
     apply(wanted);
-    publish_reload(after_reload(config, wanted));
+    publish_reload(after_reload(config, wanted), leader);
     members.reload_exclusion(wanted, excluder);
-    if (leader)
-      caf::anon_send(leader, messages::DutyTick{});
   };
   keeper = host.own(spawn_node_keeper(
       *host.system,

@@ -7,6 +7,7 @@
 #include "actors/cluster/requests.hpp"
 #include "tests/actors/agent/registry/test_router.hpp"
 #include "tests/storage/replica.hpp"
+#include "tests/support/played_raft_peer.hpp"
 
 namespace troupe::actors::leader_duties_actor_cases {
 namespace {
@@ -28,9 +29,12 @@ class leader_duties_test : public testing::Test {
           [](const m::RaftStatusQuery&) { return m::RaftStatus{}; });
     });
     router = tests::spawn_test_router(world.system, script);
-    duties = spawn_leader_duties(
-        world.system, settings,
-        {raft, router, &stored.machine().state(), [] { return std::int64_t{1000}; }});
+    node_context node{&world.system};
+    node.raft_peer = tests::as_raft_peer(raft);
+    node.router = router;
+    node.state = &stored.machine().state();
+    node.unix_now_ns = [] { return 1000'000'000'000; };
+    duties = start_leader_duties(node, settings);
     hears(m::MemberEvent::JOINED, "n1");
   }
   ~leader_duties_test() override {
@@ -39,10 +43,7 @@ class leader_duties_test : public testing::Test {
     world.run();
   }
   void leads(bool does, std::uint64_t term = 1) {
-    m::LeadershipChanged change;
-    change.set_is_leader(does);
-    change.set_term(term);
-    caf::anon_send(duties, change);
+    tests::send_leadership(duties, does, term);
     world.run();
   }
 
