@@ -38,11 +38,7 @@ using leader_duties_actor = caf::typed_actor<
 // server leads brings who came or left into the Raft configuration. On client agents it only tells.
 using server_keeper_actor = caf::typed_actor<
     // From the gossip_member.
-    caf::reacts_to<m::MemberEvent>,
-    // From the raft_peer.
-    caf::reacts_to<m::LeadershipChanged>,
-    // INTERNAL: the servers are looked at again.
-    caf::reacts_to<m::ServerTick>>;
+    caf::reacts_to<m::MemberEvent>>;
 
 // How the servers do, and what operators do to them. It judges and cleans up on the leader alone.
 using autopilot_actor =

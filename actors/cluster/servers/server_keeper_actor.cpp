@@ -5,9 +5,6 @@
 #include <utility>
 #include <vector>
 
-#include <caf/stateful_actor.hpp>
-#include <caf/typed_event_based_actor.hpp>
-
 #include "actors/authorization/own_request.hpp"
 #include "actors/cluster/requests.hpp"
 #include "actors/cluster/servers/dev_clusters.hpp"
@@ -15,9 +12,8 @@
 #include "actors/cluster/servers/server_changes.hpp"
 #include "actors/cluster_view/history/history_core.hpp"
 #include "actors/cluster_view/seen_state.hpp"
+#include "actors/runtime/actor_state.hpp"
 #include "actors/runtime/errors.hpp"
-#include "actors/runtime/next_tick.hpp"
-#include "actors/runtime/spawn_metered.hpp"
 #include "actors/telemetry/log.hpp"
 #include "messages/limits/freshness.hpp"
 #include "messages/limits/gossip.hpp"
@@ -62,31 +58,22 @@ m::RaftConfiguration with_announced_address(const m::RaftStatus& raft) {
   return configuration;
 }
 
-class server_keeper_state {
+class server_keeper_state : public actor_state<server_keeper_actor> {
  public:
-  using pointer = server_keeper_actor::stateful_pointer<server_keeper_state>;
   static constexpr const char* name = "server_keeper";
 
-  explicit server_keeper_state(pointer self) : self_(self), members_("") {}
+  using actor_state::actor_state;
 
-  server_keeper_actor::behavior_type start(server_keeper_needs needs) {
-    needs_ = std::move(needs);
-    members_ = server_list(needs_.datacenter);
-    self_->send(needs_.pool, m::SubscribeToMembers{});
-    if (needs_.raft_peer) {
-      self_->send(needs_.raft_peer, m::SubscribeToLeadership{});
+  server_keeper_actor::behavior_type start(server_keeper_settings settings) {
+    settings_ = std::move(settings);
+    self_->send(node_.pool, m::SubscribeToMembers{});
+    if (node_.raft_peer) {
+      self_->on_leader([this](const m::LeadershipChanged&) { look_at_raft(); });
       look_at_raft();
     }
     return {
         // From the gossip_member.
         [this](const m::MemberEvent& event) { on_members(event); },
-        // From the raft_peer.
-        [this](const m::LeadershipChanged& change) {
-          leads_ = change.is_leader();
-          look_at_raft();
-        },
-        // From its own timer.
-        [this](const m::ServerTick&) { on_tick(); },
     };
   }
 
@@ -95,11 +82,11 @@ class server_keeper_state {
     const auto gone_before = members_.gone().size();
     if (!members_.take(event))
       return;
-    members_changed_at_ = self_->clock().now();
+    members_changed_at_ = self_->now();
     if (event.kind() == m::MemberEvent::UPDATED && members_.gone().size() > gone_before)
       no_change_until_ = members_changed_at_ + new_id_wait;
-    needs_.tell_links(members_.known("lan"));
-    if (needs_.raft_peer)
+    settings_.tell_links(members_.known("lan"));
+    if (node_.raft_peer)
       look_at_raft();
   }
 
@@ -110,7 +97,7 @@ class server_keeper_state {
       look_again_ = true;
       return;
     }
-    self_->request(needs_.raft_peer, caf::infinite, as_this_node<m::RaftStatusQuery>())
+    self_->request(node_.raft_peer, caf::infinite, as_this_node<m::RaftStatusQuery>())
         .then(
             [this](const m::RaftStatus& raft) {
               tell_links_of(with_announced_address(raft));
@@ -125,11 +112,11 @@ class server_keeper_state {
     report_wait(raft);
     if (!has_bootstrapped(raft))
       survey_peers();
-    else if (needs_.yield)
+    else if (settings_.yield)
       yield_if_outranked(raft);
-    if (leads_ && raft.is_leader())
+    if (self_->leads() && raft.is_leader())
       return change_servers(raft);
-    if (needs_.elects_itself_later && !has_bootstrapped(raft))
+    if (settings_.elects_itself_later && !has_bootstrapped(raft))
       return elect_itself_if_due();
     if (!has_begun)
       return begin_a_datacenter();
@@ -140,12 +127,7 @@ class server_keeper_state {
     looking_ = false;
     if (std::exchange(look_again_, false))
       return look_at_raft();
-    tick_.send_at(self_, self_->clock().now() + interval_);
-  }
-
-  void on_tick() {
-    tick_.came(self_->clock().now());
-    look_at_raft();
+    tick_.fire_within(interval_);
   }
 
   // After a restart Raft knows its servers before gossip does, and a server that has left gossip
@@ -160,31 +142,31 @@ class server_keeper_state {
       auto& one = *known.add_servers();
       one.set_id(server.id());
       one.set_node(server.node());
-      one.set_datacenter(needs_.datacenter);
+      one.set_datacenter(node_.datacenter);
       one.set_address(std::string(parts.host));
       one.set_port(m::parse_port(*parts.port).value_or(0));
     }
     const auto text = known.SerializeAsString();
     if (std::exchange(told_of_raft_, text) == text)
       return;
-    needs_.tell_links(known);
+    settings_.tell_links(known);
     members_.set_configuration(servers);
-    needs_.tell_links(members_.known("lan"));
+    settings_.tell_links(members_.known("lan"));
   }
 
   // -- the other servers' view ---------------------------------------------------
 
   void survey_peers() {
-    if (surveyed_missing_ > 0 || self_->clock().now() < next_survey_)
+    if (surveyed_missing_ > 0 || self_->now() < next_survey_)
       return;
-    next_survey_ = self_->clock().now() + peer_survey_interval;
+    next_survey_ = self_->now() + peer_survey_interval;
     surveyed_missing_ = 1;
     for (const auto& [id, server] : members_.by_id()) {
-      if (id == needs_.self || !server.is_alive)
+      if (id == node_.id || !server.is_alive)
         continue;
       const auto at = surveyed_.size();
       surveyed_.push_back({server, std::nullopt});
-      const auto peer = needs_.find_server(id);
+      const auto peer = node_.find_server(id);
       if (!peer)
         continue;
       ++surveyed_missing_;
@@ -207,10 +189,10 @@ class server_keeper_state {
   // -- -dev servers --------------------------------------------------------------
 
   void yield_if_outranked(const m::RaftStatus& raft) {
-    const auto now = self_->clock().now();
+    const auto now = self_->now();
     const bool has_leader = !raft.leader_id().empty();
-    quorum_lost_at_ = has_leader ? caf::actor_clock::time_point::max()
-                                 : std::min(quorum_lost_at_, now + dev_quorum_timeout);
+    quorum_lost_at_ =
+        has_leader ? steady_time::max() : std::min(quorum_lost_at_, now + dev_quorum_timeout);
     const auto is_outsider = [&raft](const auto& each) {
       return each.second.is_alive && std::ranges::count(raft.configuration().servers(), each.first,
                                                         &m::RaftServer::id) == 0;
@@ -220,25 +202,25 @@ class server_keeper_state {
     if (const auto* leader = leader_to_yield_to(members_, raft, now >= quorum_lost_at_, peers_)) {
       log::warn("raft: restarting without this -dev cluster's data, to join the cluster of {}",
                 leader->node);
-      needs_.yield(m::host_port(leader->address, leader->gossip_port));
+      settings_.yield(m::host_port(leader->address, leader->gossip_port));
     }
     interval_ = interval_at_first;
     survey_peers();
   }
 
   void elect_itself_if_due() {
-    const auto now = self_->clock().now();
-    if (!may_elect_itself(needs_.self, peers_))
+    const auto now = self_->now();
+    if (!may_elect_itself(node_.id, peers_))
       other_leader_at_ = now;
-    const auto own = members_.by_id().find(needs_.self);
+    const auto own = members_.by_id().find(node_.id);
     if (own == members_.by_id().end() ||
         now < std::max(members_changed_at_, other_leader_at_) + dev_join_wait)
       return looked();
     m::BootstrapRaft request;
-    request.set_from(needs_.self);
+    request.set_from(node_.id);
     *request.mutable_configuration()->add_servers() = own->second.as_raft_server();
     request.mutable_configuration()->set_feature_level(m::log_vocabulary);
-    self_->request(needs_.raft_peer, promise_timeout, std::move(request))
+    self_->request(node_.raft_peer, promise_timeout, std::move(request))
         .then([this](const m::RaftServersChanged&) { looked(); },
               [this](const caf::error&) { looked(); });
   }
@@ -247,16 +229,16 @@ class server_keeper_state {
 
   void report_wait(const m::RaftStatus& raft) {
     if (has_bootstrapped(raft))
-      return needs_.wait->store(nullptr);
-    const auto now = self_->clock().now();
-    const auto wait = explain_wait(members_, needs_.self, raft, peers_);
+      return settings_.wait->store(nullptr);
+    const auto now = self_->now();
+    const auto wait = explain_wait(members_, node_.id, raft, peers_);
     const auto text = wait.reason + (wait.servers.empty() ? "" : ". " + wait.servers);
-    if (const auto before = needs_.wait->load(); !before || *before != wait) {
-      needs_.wait->store(std::make_shared<const bootstrap_wait>(wait));
+    if (const auto before = settings_.wait->load(); !before || *before != wait) {
+      settings_.wait->store(std::make_shared<const bootstrap_wait>(wait));
       warn_of_wait_at_ = now + wait_warning_delay;
       log::info("raft: this server is in no cluster yet: {}", text);
     } else if (now >= warn_of_wait_at_) {
-      warn_of_wait_at_ = caf::actor_clock::time_point::max();
+      warn_of_wait_at_ = steady_time::max();
       log::warn("raft: this server is still in no cluster: {}", text);
     }
   }
@@ -268,12 +250,12 @@ class server_keeper_state {
   };
 
   void begin_a_datacenter() {
-    if (self_->clock().now() < first_servers_until_) {
+    if (self_->now() < first_servers_until_) {
       tell_first_servers();
       return looked();
     }
     first_servers_.Clear();
-    auto step = next_step(members_, needs_.self);
+    auto step = next_step(members_, node_.id);
     if (std::holds_alternative<bootstrap_wait>(step))
       return looked();
     auto all = std::make_shared<promises>();
@@ -284,9 +266,9 @@ class server_keeper_state {
   }
 
   std::optional<distant_raft_peer_actor> raft_peer_of(const std::string& id) const {
-    if (id == needs_.self)
-      return distant_raft_peer_actor(needs_.raft_peer);
-    return needs_.find_server(id);
+    if (id == node_.id)
+      return distant_raft_peer_actor(node_.raft_peer);
+    return node_.find_server(id);
   }
 
   void ask_for_promise(const std::string& id, const std::shared_ptr<promises>& all) {
@@ -294,7 +276,7 @@ class server_keeper_state {
     if (!peer)
       return promise_came(*all);
     m::PromiseBootstrap request;
-    request.set_from(needs_.self);
+    request.set_from(node_.id);
     self_->request(*peer, promise_timeout, std::move(request))
         .then(
             [this, id, all](const m::BootstrapPromise& answer) {
@@ -308,17 +290,17 @@ class server_keeper_state {
   void promise_came(promises& all) {
     if (--all.missing > 0)
       return;
-    const auto outcome = outcome_of(all.asked, all.answers, needs_.self);
+    const auto outcome = outcome_of(all.asked, all.answers, node_.id);
     const auto* first = std::get_if<begin_with>(&outcome);
-    if (first != nullptr && needs_.import_snapshot) {
+    if (first != nullptr && settings_.import_snapshot) {
       // After its restart, this server rejoins the members that gossip has saved.
-      if (self_->clock().now() >= members_changed_at_ + 2 * m::limits::snapshot_flush_interval)
-        needs_.import_snapshot();
+      if (self_->now() >= members_changed_at_ + 2 * m::limits::snapshot_flush_interval)
+        settings_.import_snapshot();
     } else if (first != nullptr) {
       log::info("raft: bootstrapping the cluster with {} servers",
                 first->configuration.servers_size());
       first_servers_ = first->configuration;
-      first_servers_until_ = self_->clock().now() + m::limits::raft_bootstrap_promise;
+      first_servers_until_ = self_->now() + m::limits::raft_bootstrap_promise;
       tell_first_servers();
     }
     looked();
@@ -329,18 +311,18 @@ class server_keeper_state {
   void tell_first_servers() {
     m::BootstrapRaft request;
     *request.mutable_configuration() = first_servers_;
-    request.set_from(needs_.self);
+    request.set_from(node_.id);
     auto missing = std::make_shared<int>(first_servers_.servers_size() - 1);
     const auto taken = [this, missing, request] {
       if (--*missing > 0)
         return;
       auto own = request;
       own.set_stand_at_once(true);
-      self_->request(needs_.raft_peer, promise_timeout, std::move(own))
+      self_->request(node_.raft_peer, promise_timeout, std::move(own))
           .then([](const m::RaftServersChanged&) {}, [](const caf::error&) {});
     };
     for (const auto& server : first_servers_.servers()) {
-      const auto peer = server.id() == needs_.self ? std::nullopt : raft_peer_of(server.id());
+      const auto peer = server.id() == node_.id ? std::nullopt : raft_peer_of(server.id());
       if (peer)
         self_->request(*peer, promise_timeout, request)
             .then([taken](const m::RaftServersChanged&) { taken(); }, [](const caf::error&) {});
@@ -352,28 +334,28 @@ class server_keeper_state {
   void change_servers(const m::RaftStatus& own) {
     auto postponed = refused_;
     postponed.insert(unfit_.begin(), unfit_.end());
-    const auto change = next_change(own.configuration(), members_, needs_.self, postponed);
+    const auto change = next_change(own.configuration(), members_, node_.id, postponed);
     if (!change) {
       look_again_ = look_again_ || !refused_.empty();
       refused_.clear();
       if (!std::exchange(unfit_, {}).empty())
-        interval_ = self_->clock().now() < members_changed_at_ + new_id_wait ? interval_at_first
-                                                                             : unfit_retry_interval;
+        interval_ = self_->now() < members_changed_at_ + new_id_wait ? interval_at_first
+                                                                     : unfit_retry_interval;
       return looked();
     }
-    if (const auto now = self_->clock().now(); now < no_change_until_) {
+    if (const auto now = self_->now(); now < no_change_until_) {
       interval_ = no_change_until_ - now;
       return looked();
     }
     if (change->unless_it_responds)
       return remove_if_dead(*change);
-    if (change->removes || change->server.id() == needs_.self)
+    if (change->removes || change->server.id() == node_.id)
       return apply(*change);
     add_if_fit(*change, own);
   }
 
   void remove_if_dead(const server_change& change) {
-    const auto peer = needs_.find_server(change.server.id());
+    const auto peer = node_.find_server(change.server.id());
     if (!peer)
       return apply(change);
     const auto decide = [this, change](bool follows) {
@@ -384,7 +366,7 @@ class server_keeper_state {
       looked();
     };
     self_->request(*peer, candidate_timeout, as_this_node<m::RaftStatusQuery>())
-        .then([this, decide](const m::RaftStatus& its) { decide(its.leader_id() == needs_.self); },
+        .then([this, decide](const m::RaftStatus& its) { decide(its.leader_id() == node_.id); },
               [decide](const caf::error&) { decide(false); });
   }
 
@@ -405,7 +387,7 @@ class server_keeper_state {
       look_again_ = true;
       looked();
     };
-    const auto peer = needs_.find_server(change.server.id());
+    const auto peer = node_.find_server(change.server.id());
     if (!peer)
       return skip();
     self_->request(*peer, candidate_timeout, as_this_node<m::RaftStatusQuery>())
@@ -414,7 +396,7 @@ class server_keeper_state {
               if (!is_current(change.server))  // the response may be another process's
                 return skip();
               const bool has_other_leader =
-                  !theirs.leader_id().empty() && theirs.leader_id() != needs_.self &&
+                  !theirs.leader_id().empty() && theirs.leader_id() != node_.id &&
                   std::chrono::milliseconds(theirs.last_contact_ms()) <= m::limits::outdated_after;
               const bool has_diverged =
                   !is_member && history::has_diverged(log, report_of(theirs.state()).log);
@@ -428,7 +410,7 @@ class server_keeper_state {
                 skip();
             },
             [this, skip, node = change.server.node()](const caf::error& why) {
-              const auto now = self_->clock().now();
+              const auto now = self_->now();
               if (now >= next_warning_ && now >= members_changed_at_ + new_id_wait) {
                 next_warning_ = now + 2 * interval_later;
                 log::warn("raft: failed to add server {}, will retry: {}", node, text_of(why));
@@ -456,47 +438,42 @@ class server_keeper_state {
     if (change.removes) {
       m::RemoveRaftServer request;
       request.set_id(change.server.id());
-      self_->request(needs_.raft_peer, caf::infinite, std::move(request)).then(done, failed);
+      self_->request(node_.raft_peer, caf::infinite, std::move(request)).then(done, failed);
     } else {
       m::AddRaftServer request;
       *request.mutable_server() = change.server;
-      self_->request(needs_.raft_peer, caf::infinite, std::move(request)).then(done, failed);
+      self_->request(node_.raft_peer, caf::infinite, std::move(request)).then(done, failed);
     }
   }
 
-  pointer self_;
-  server_keeper_needs needs_;
-  server_list members_;
-  caf::actor_clock::time_point members_changed_at_;
+  server_keeper_settings settings_;
+  server_list members_{node_.datacenter};
+  steady_time members_changed_at_;
   // Removals that would lose the quorum. The other changes go first: they may restore it.
   std::set<std::string> refused_;
   std::set<std::string> unfit_;  // unreachable, of another cluster, or reaped but alive
-  caf::actor_clock::time_point next_warning_;
-  bool leads_ = false;
+  steady_time next_warning_;
   bool looking_ = false;
   bool look_again_ = false;
-  next_tick<m::ServerTick> tick_;
-  caf::actor_clock::time_point no_change_until_;
+  timer tick_{*self_, [this] { look_at_raft(); }};
+  steady_time no_change_until_;
   m::RaftConfiguration first_servers_;  // that this one says, until then
   std::chrono::steady_clock::time_point first_servers_until_{};
   std::chrono::nanoseconds interval_ = interval_at_first;
-  caf::actor_clock::time_point warn_of_wait_at_;
+  steady_time warn_of_wait_at_;
   std::vector<peer_status> peers_;     // of the last complete survey
   std::vector<peer_status> surveyed_;  // of the one under way
   std::size_t surveyed_missing_ = 0;
-  caf::actor_clock::time_point next_survey_;
-  caf::actor_clock::time_point other_leader_at_;
-  caf::actor_clock::time_point quorum_lost_at_ = caf::actor_clock::time_point::max();
+  steady_time next_survey_;
+  steady_time other_leader_at_;
+  steady_time quorum_lost_at_ = steady_time::max();
   std::string told_of_raft_;
 };
 
 }  // namespace
 
-server_keeper_actor spawn_server_keeper(caf::actor_system& system, server_keeper_needs needs) {
-  return spawn_metered(system,
-                       [needs = std::move(needs)](server_keeper_state::pointer self) mutable {
-                         return self->state.start(std::move(needs));
-                       });
+void start(const node_context& node, server_keeper_settings settings) {
+  node.own(spawn_state<server_keeper_state>(node, std::move(settings)));
 }
 
 }  // namespace troupe::actors::servers

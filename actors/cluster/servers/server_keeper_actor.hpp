@@ -2,31 +2,21 @@
 // servers, begins a fresh datacenter, and changes the Raft configuration while this server leads.
 #pragma once
 
-#include <chrono>
 #include <functional>
 #include <memory>
-#include <optional>
 #include <string>
-
-#include <caf/actor_system.hpp>
 
 #include "actors/cluster/interface.hpp"
 #include "actors/cluster_view/bootstrap_wait.hpp"
-#include "actors/gossip_member/interface.hpp"
-#include "actors/raft_peer/interface.hpp"
 #include "actors/runtime/latest.hpp"
+#include "actors/runtime/node_context.hpp"
 #include "messages/cluster/link.pb.h"
 
 namespace troupe::actors::servers {
 
-struct server_keeper_needs {
-  std::string self;  // this node's id
-  std::string datacenter;
-  gossip_member_actor pool;
+struct server_keeper_settings {
   std::function<void(const m::KnownServers&)> tell_links;
   // -- of a server; null and unset on a client agent
-  raft_servers_actor raft_peer = {};
-  std::function<std::optional<distant_raft_peer_actor>(const std::string& id)> find_server = {};
   // Restarts the process. Set if this server has a snapshot to start from.
   std::function<void()> import_snapshot = {};
   // The keeper writes it. It holds null once this server has belonged to a cluster.
@@ -36,6 +26,6 @@ struct server_keeper_needs {
   bool elects_itself_later = false;  // unless it finds a cluster
 };
 
-server_keeper_actor spawn_server_keeper(caf::actor_system& system, server_keeper_needs needs);
+void start(const node_context& node, server_keeper_settings settings);
 
 }  // namespace troupe::actors::servers

@@ -5,10 +5,8 @@
 #include <memory>
 #include <utility>
 
-#include <caf/event_based_actor.hpp>
-
 #include "actors/authorization/own_request.hpp"
-#include "actors/runtime/exceptions.hpp"
+#include "actors/runtime/actor_state.hpp"
 #include "actors/runtime/outside.hpp"
 #include "actors/telemetry/log.hpp"
 #include "messages/cluster/server_tags.hpp"
@@ -19,8 +17,8 @@ namespace troupe::actors::servers {
 namespace {
 
 // With every server, because each must refute what this agent remembers of its predecessor.
-void rejoin_if_listed(const gossip_member_actor& pool, const m::Members& members,
-                      const std::string& id, caf::event_based_actor* self) {
+void rejoin_if_listed(const m::Members& members, const std::string& id,
+                      actor_of<caf::actor>* self) {
   auto join = as_this_node<m::JoinPool>();
   bool is_listed = false;
   for (const auto& member : members.members()) {
@@ -33,9 +31,15 @@ void rejoin_if_listed(const gossip_member_actor& pool, const m::Members& members
   if (!is_listed)
     return self->quit();
   log::info("agent: server {} has a new node ID; joining the servers again", id);
-  self->request(pool, caf::infinite, std::move(join)).then([self](const m::PoolJoined&) {
-    self->quit();
-  });
+  self->request(self->own_node().pool, caf::infinite, std::move(join))
+      .then([self](const m::PoolJoined&) { self->quit(); },
+            [self](const caf::error&) { self->quit(); });
+}
+
+void look_for(const std::string& id, actor_of<caf::actor>* self) {
+  self->request(self->own_node().pool, caf::infinite, pool_servers_query{})
+      .then([self, id](const m::Members& members) { rejoin_if_listed(members, id, self); },
+            [self](const caf::error&) { self->quit(); });
 }
 
 }  // namespace
@@ -46,26 +50,17 @@ std::chrono::milliseconds rejoin_delay(std::size_t members) {
          std::chrono::milliseconds(random_seed() % (1 + members * ms_per_member));
 }
 
-std::function<void(const std::string& id)> make_rejoiner(
-    caf::actor_system& system, const gossip_member_actor& pool,
-    std::function<std::size_t()> pool_members) {
-  return [&system, pool, pool_members = std::move(pool_members),
-          is_running = std::make_shared<std::atomic<bool>>(false)](const std::string& id) {
+std::function<void(const std::string& id)> make_rejoiner(const node_context& node) {
+  return [node, is_running = std::make_shared<std::atomic<bool>>(false)](const std::string& id) {
     if (is_running->exchange(true))
       return;
-    const auto delay = rejoin_delay(pool_members());
-    system.spawn([pool, id, delay, is_running](caf::event_based_actor* self) -> caf::behavior {
-      exceptions_are_fatal(*self);
+    spawn_task(node, [id, is_running](actor_of<caf::actor>* self) -> caf::behavior {
+      const auto& own = self->own_node();
       self->attach_functor([is_running] { is_running->store(false); });
-      self->monitor(pool);
+      self->monitor(own.pool);
       self->set_down_handler([self](const caf::down_msg&) { self->quit(); });
-      self->delayed_send(self, delay, pool_servers_query{});
-      const auto rejoin = [self, pool, id](const m::Members& members) {
-        rejoin_if_listed(pool, members, id, self);
-      };
-      return {[self, pool, rejoin](const pool_servers_query& query) {
-        self->request(pool, caf::infinite, query).then(rejoin);
-      }};
+      self->after(rejoin_delay(own.pool_members()), [self, id] { look_for(id, self); });
+      return no_messages().unbox();
     });
   };
 }

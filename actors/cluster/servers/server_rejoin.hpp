@@ -7,9 +7,7 @@
 #include <functional>
 #include <string>
 
-#include <caf/actor_system.hpp>
-
-#include "actors/gossip_member/interface.hpp"
+#include "actors/runtime/node_context.hpp"
 
 namespace troupe::actors::servers {
 
@@ -18,8 +16,6 @@ std::chrono::milliseconds rejoin_delay(std::size_t members);
 
 // The function takes the ID of a server that another node has replaced, on any thread. It joins the
 // servers again, unless gossip reports the replacement soon.
-std::function<void(const std::string& id)> make_rejoiner(caf::actor_system& system,
-                                                         const gossip_member_actor& pool,
-                                                         std::function<std::size_t()> pool_members);
+std::function<void(const std::string& id)> make_rejoiner(const node_context& node);
 
 }  // namespace troupe::actors::servers

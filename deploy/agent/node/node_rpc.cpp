@@ -198,8 +198,7 @@ result<void> rpc_actors::start_links() {
     needs.options.inbound_per_address_max = needs.options.inbound_max;
   if (!config.server) {
     needs.options.pool_members = members.counter();
-    needs.options.on_replaced = actors::servers::make_rejoiner(*host.system, members.gossip->lan(),
-                                                               needs.options.pool_members);
+    needs.options.on_replaced = actors::servers::make_rejoiner(host.context);
   }
   needs.random_seed = actors::random_seed();
   track_seen_state(needs.options);
@@ -222,21 +221,17 @@ result<void> rpc_actors::start_links() {
 }
 
 void rpc_actors::start_server_keeper() {
-  actors::servers::server_keeper_needs wishes;
-  wishes.self = data.id;
-  wishes.datacenter = config.datacenter;
-  wishes.pool = members.gossip->lan();
+  actors::servers::server_keeper_settings wishes;
   wishes.tell_links = [to = links](const actors::m::KnownServers& known) {
     caf::anon_send(to, known);
   };
-  wishes.raft_peer = server.raft.peer;
-  wishes.find_server = view.raft_peer_finder();
+
   wishes.import_snapshot = snapshot_importer(*data.directory, config);
   wishes.wait = view.bootstrap_wait;
   if (may_yield(config))
     wishes.yield = [this](const std::string& address) { data.yield(address); };
   wishes.elects_itself_later = data.defers_bootstrap();
-  host.own(actors::servers::spawn_server_keeper(*host.system, std::move(wishes)));
+  actors::servers::start(host.context, std::move(wishes));
 }
 
 // As the LAN pool prints it.
