@@ -61,9 +61,7 @@ static_assert(are_told_who_asks<autopilot_actor, archive_keeper_actor, state_res
 using cluster_monitor_actor =
     caf::typed_actor<caf::reacts_to<m::MemberEvent>,
                      caf::replies_to<m::ForgetCluster>::with<m::Done>,
-                     caf::replies_to<m::DiscardCluster>::with<m::ClusterDiscarded>,
-                     // INTERNAL: the history to join, and its timer.
-                     caf::reacts_to<m::StatePosition>, caf::reacts_to<m::ClusterMonitorTick>>;
+                     caf::replies_to<m::DiscardCluster>::with<m::ClusterDiscarded>>;
 
 template <>
 struct handler<answerer::autopilot> : std::type_identity<autopilot_actor> {};

@@ -6,16 +6,15 @@
 #include <utility>
 #include <vector>
 
-#include <caf/stateful_actor.hpp>
-#include <caf/typed_event_based_actor.hpp>
-
+#include "actors/authorization/authorize.hpp"
 #include "actors/authorization/own_request.hpp"
 #include "actors/cluster/monitor/discard.hpp"
 #include "actors/cluster/monitor/server_survey.hpp"
+#include "actors/cluster_view/leadership.hpp"
 #include "actors/cluster_view/seen_state.hpp"
 #include "actors/rpc/consul/exchange.hpp"
+#include "actors/runtime/actor_state.hpp"
 #include "actors/runtime/errors.hpp"
-#include "actors/runtime/spawn_metered.hpp"
 #include "actors/telemetry/log.hpp"
 #include "messages/catalog/catalog.pb.h"
 #include "messages/cluster/consul_member.hpp"
@@ -40,35 +39,31 @@ constexpr auto survey_timeout = 3s;
 constexpr auto finding_lifetime = 8s;  // covers a survey that waits for a silent server
 constexpr auto discard_delay = 200ms;
 constexpr auto notice_lifetime = 1h;
-constexpr auto recovery_search_min =
-    400ms;  // for gossip to find servers; ends before the next tick
+constexpr auto recovery_search_min = 400ms;  // for gossip to find servers
 constexpr auto bootstrap_probation = 60s;
 
-class cluster_monitor_state {
+class cluster_monitor_state : public actor_state<cluster_monitor_actor> {
  public:
-  using pointer = cluster_monitor_actor::stateful_pointer<cluster_monitor_state>;
   static constexpr const char* name = "cluster_monitor";
 
-  explicit cluster_monitor_state(pointer self) : self_(self) {}
+  using actor_state::actor_state;
 
-  cluster_monitor_actor::behavior_type start(dependencies given) {
-    with_ = std::move(given);
+  cluster_monitor_actor::behavior_type start(monitor_settings settings) {
+    settings_ = std::move(settings);
     started_ = now();
-    if (with_.server != nullptr) {
-      is_searching_ = with_.server->abstains();
-      self_->send(with_.pool, m::SubscribeToMembers{});
+    if (node_.leads != nullptr) {
+      is_searching_ = node_.leads->abstains();
+      self_->send(node_.pool, m::SubscribeToMembers{});
+      if (is_searching_)
+        self_->after(monitor_tick, [this] { update_abstention(); });
     }
     on_tick();
+    self_->every(monitor_tick, [this] { on_tick(); });
     return {
         [this](const m::MemberEvent& event) { on_members(event); },
         [this](const m::ForgetCluster& request) { return on_forget(request); },
         [this](const m::DiscardCluster& request) { return on_discard(request); },
-        // From its own timers.
-        [this](const m::StatePosition& successor) {
-          with_.join({successor.cluster_id(), successor.generation()},
-                     "an operator has discarded this server's cluster");
-        },
-        [this](const m::ClusterMonitorTick&) { on_tick(); },
+
     };
   }
 
@@ -81,17 +76,16 @@ class cluster_monitor_state {
 
   instant now() const { return seen_.instant_of(seen_state::clock::now()); }
   bool is_own_cluster(const std::string& datacenter) const {
-    return with_.server != nullptr && datacenter == with_.datacenter;
+    return node_.leads != nullptr && datacenter == node_.datacenter;
   }
 
   void on_tick() {
-    self_->delayed_send(self_, monitor_tick, m::ClusterMonitorTick{});
-    if (with_.server != nullptr) {
+    if (node_.leads != nullptr) {
       survey_peers();
       probe_servers();
       update_abstention();
-      if (with_.server->leader_known())
-        clear_condition("state_behind", {});
+      if (node_.leads->leader_known())
+        node_.conditions->clear("state_behind", {});
     }
     for (const auto& [datacenter, core] : seen_.cores()) {
       if (is_own_cluster(datacenter))
@@ -116,14 +110,14 @@ class cluster_monitor_state {
   void survey(const std::string& datacenter) {
     auto& watch = watches_[datacenter];
     if (!begin_survey(watch, m::limits::server_probe_interval_per_member *
-                                 static_cast<int>(with_.pool_members())))
+                                 static_cast<int>(node_.pool_members())))
       return;
     const auto done = [this, &watch, datacenter] {
       if (--watch.missing == 0)
         seen_.with_core(datacenter,
                         [&](history_core& core) { core.on_survey(watch.began, now()); });
     };
-    for (const auto all = with_.servers->all(); const auto& [id, link] : *all) {
+    for (const auto all = settings_.servers->all(); const auto& [id, link] : *all) {
       if (link.server.datacenter() != datacenter)
         continue;
       ++watch.missing;
@@ -141,26 +135,26 @@ class cluster_monitor_state {
                 datacenter);
     if (const auto other = core.refused(now());
         other && other->cluster == consul::consul_cluster_id)
-      raise_condition(
+      node_.conditions->raise(
           {"cluster_refused", datacenter, "This agent refuses the Consul servers of " + datacenter,
            "They may lack writes of the troupe cluster " + followed, true, "consul_refused"},
           3 * monitor_tick);
     else if (other)
-      raise_condition(
+      node_.conditions->raise(
           {"cluster_refused", datacenter,
            fmt::format("Agents refuse cluster {} of {}", m::history_text(*other), datacenter),
-           fmt::format("The agent on {} follows {}, which is down. {}", with_.node, followed,
+           fmt::format("The agent on {} follows {}, which is down. {}", node_.name, followed,
                        core.refusal_cause(*other)),
            true, history::is_later_recovery(core.known().followed, *other) ? "refused_older" : ""},
           3 * monitor_tick);
     if (now() - core.rolled_back_at() < notice_lifetime)
-      raise_condition(
+      node_.conditions->raise(
           {"rollback", datacenter,
            fmt::format("The servers of {} have gone back to an earlier state", datacenter),
            "Agents have refetched their data and registered again", false},
           3 * monitor_tick);
     if (const auto& replaced = core.replaced(); replaced && now() - replaced->at < notice_lifetime)
-      raise_condition(
+      node_.conditions->raise(
           {"cluster_replaced", datacenter,
            fmt::format("The agent on {{node}} follows another cluster of {}", datacenter),
            fmt::format("It follows {}, since it no longer reaches {}", followed,
@@ -171,15 +165,15 @@ class cluster_monitor_state {
 
   caf::result<m::Done> on_forget(const m::ForgetCluster& request) {
     auto context = request.context();
-    const auto datacenter = context.datacenter().empty() ? with_.datacenter : context.datacenter();
+    const auto datacenter = context.datacenter().empty() ? node_.datacenter : context.datacenter();
     context.clear_datacenter();
-    if (auto allowed = authorize(with_.access, context, resource::agent, with_.node, access::write);
+    if (auto allowed = authorize(node_.access, context, resource::agent, node_.name, access::write);
         !allowed)
       return to_caf(allowed.error());
-    if (datacenter != with_.datacenter && !seen_.cores().contains(datacenter))
+    if (datacenter != node_.datacenter && !seen_.cores().contains(datacenter))
       return to_caf({m::errc::bad_request,
                      "this agent has no record of that datacenter; only servers track other ones"});
-    if (is_own_cluster(datacenter) && !with_.server->is_complete())
+    if (is_own_cluster(datacenter) && !node_.leads->is_complete())
       return to_caf({m::errc::conflict,
                      "this server's own state is incomplete, which this command cannot change: "
                      "restore the quorum, or see reference/operations.md#after-a-crash"});
@@ -193,26 +187,26 @@ class cluster_monitor_state {
     const bool is_alive =
         event.kind() == m::MemberEvent::JOINED || event.kind() == m::MemberEvent::UPDATED;
     for (const auto& member : event.members())
-      with_.nodes->set({member.name(), std::string(m::tag_of(member, "id")),
-                        m::host_port(member.addr(), static_cast<std::uint16_t>(member.port()))},
-                       is_alive);
+      settings_.nodes->set({member.name(), std::string(m::tag_of(member, "id")),
+                            m::host_port(member.addr(), static_cast<std::uint16_t>(member.port()))},
+                           is_alive);
   }
 
   void survey_peers() {
-    const bool is_urgent = with_.server->has_rival() || latest_.own.status.low_on_space() ||
-                           with_.server->space().quorum_lacks_space;
-    if (!begin_survey(watches_[with_.datacenter], is_urgent ? 0ms : quiet_survey_interval))
+    const bool is_urgent = node_.leads->has_rival() || latest_.own.status.low_on_space() ||
+                           node_.leads->space().quorum_lacks_space;
+    if (!begin_survey(watches_[node_.datacenter], is_urgent ? 0ms : quiet_survey_interval))
       return;
-    self_->request(with_.raft_peer, caf::infinite, as_this_node<m::RaftStatusQuery>())
+    self_->request(node_.raft_peer, caf::infinite, as_this_node<m::RaftStatusQuery>())
         .then([this](m::RaftStatus& status) {
-          next_ = {{with_.id, with_.node, std::move(status)}, {}};
+          next_ = {{node_.id, node_.name, std::move(status)}, {}};
           observe(next_.own);
           std::unordered_map<std::string, std::string> addresses;
           for (const auto& server : next_.own.status.configuration().servers())
             addresses[server.id()] = server.address();
-          with_.nodes->set_configured(std::move(addresses));
-          for (const auto all = with_.servers->all(); const auto& [id, link] : *all) {
-            if (link.server.datacenter() == with_.datacenter)
+          settings_.nodes->set_configured(std::move(addresses));
+          for (const auto all = settings_.servers->all(); const auto& [id, link] : *all) {
+            if (link.server.datacenter() == node_.datacenter)
               ask_peer(link);
           }
           on_peer_done();
@@ -224,13 +218,13 @@ class cluster_monitor_state {
   // before the next election.
   void probe_servers() {
     m::ServerState state;
-    describe_state(*with_.server, state);
-    if (next_.own.history() == with_.server->history())
+    describe_state(*node_.leads, state);
+    if (next_.own.history() == node_.leads->history())
       decide([&](history_core& core) { return core.observe(report_of(state), now()); });
-    for (const auto all = with_.servers->all(); const auto& [id, link] : *all) {
+    for (const auto all = settings_.servers->all(); const auto& [id, link] : *all) {
       const auto& server = link.server;
-      if (server.datacenter() != with_.datacenter ||
-          (next_.is_configured(server.id()) && with_.server->leader_known()) ||
+      if (server.datacenter() != node_.datacenter ||
+          (next_.is_configured(server.id()) && node_.leads->leader_known()) ||
           !probed_.insert(server.id()).second)
         continue;
       self_->request(link.raft_peer, survey_timeout, as_this_node<m::RaftStatusQuery>())
@@ -250,25 +244,26 @@ class cluster_monitor_state {
   // revive the abandoned cluster.
   void update_abstention() {
     const auto has_responded = [this](const m::RaftServer& one) {
-      return one.id() == with_.id || responded_.contains(one.id());
+      return one.id() == node_.id || responded_.contains(one.id());
     };
-    if (with_.server->leader_known() || now() >= started_ + survey_timeout ||
+    if (node_.leads->leader_known() || now() >= started_ + survey_timeout ||
         (now() >= started_ + recovery_search_min && probed_.empty() && !next_.own.is_new() &&
          std::ranges::all_of(next_.own.status.configuration().servers(), has_responded)))
       is_searching_ = false;
     const auto recovery = seen_.with_core(
-        with_.datacenter, [&](const history_core& core) { return core.superseded_by(now()); });
-    with_.server->set_abstains(is_searching_ || recovery);
+        node_.datacenter, [&](const history_core& core) { return core.superseded_by(now()); });
+    node_.leads->set_abstains(is_searching_ || recovery);
     if (recovery)
-      raise_condition({"superseded", m::history_text(*recovery), "Server {node} does not vote",
-                       fmt::format("Cluster {} is a later recovery of its own, but has no leader",
-                                   m::history_text(*recovery)),
-                       true},
-                      3 * monitor_tick);
+      node_.conditions->raise(
+          {"superseded", m::history_text(*recovery), "Server {node} does not vote",
+           fmt::format("Cluster {} is a later recovery of its own, but has no leader",
+                       m::history_text(*recovery)),
+           true},
+          3 * monitor_tick);
   }
 
   void ask_peer(const link::server_link& link) {
-    ++watches_[with_.datacenter].missing;
+    ++watches_[node_.datacenter].missing;
     self_->request(link.raft_peer, survey_timeout, as_this_node<m::RaftStatusQuery>())
         .then(
             [this, server = link.server](m::RaftStatus& status) {
@@ -288,15 +283,16 @@ class cluster_monitor_state {
   void decide(Step step) {
     if (next_.own.is_new())
       return;
-    const auto successor = seen_.with_core(with_.datacenter, [&](history_core& core) {
+    const auto successor = seen_.with_core(node_.datacenter, [&](history_core& core) {
       core.serve(next_.own.history(), next_.role());
       return step(core) == history::event::replaced ? std::optional(core.known().followed)
                                                     : std::nullopt;
     });
     if (successor)
-      with_.join(*successor,
-                 "the cluster was recovered from a quorum loss without this server, which has " +
-                     entries_lacking_in(*successor) + " log entries that the recovery lacks");
+      settings_.join(
+          *successor,
+          "the cluster was recovered from a quorum loss without this server, which has " +
+              entries_lacking_in(*successor) + " log entries that the recovery lacks");
   }
 
   std::string entries_lacking_in(m::history_id recovery) const {
@@ -316,39 +312,39 @@ class cluster_monitor_state {
   }
 
   void on_peer_done() {
-    auto& watch = watches_[with_.datacenter];
+    auto& watch = watches_[node_.datacenter];
     if (--watch.missing > 0)
       return;
     decide([&](history_core& core) { return core.on_survey(watch.began, now()); });
     // One survey may span an election.
     if (const auto* other = next_.diverged(); other != nullptr && latest_.diverged() != nullptr)
-      raise_condition(
+      node_.conditions->raise(
           {"diverged_servers",
            {},
-           fmt::format("The servers {} and {} have different logs", with_.node, other->node),
+           fmt::format("The servers {} and {} have different logs", node_.name, other->node),
            fmt::format("They have reached index {} and {}", next_.own.report().log.index,
                        other->report().log.index),
            true},
           finding_lifetime);
     latest_ = next_;
-    if (with_.on_survey)
-      with_.on_survey(latest_);
+    if (settings_.on_survey)
+      settings_.on_survey(latest_);
     for (auto& found : latest_.conditions())
-      raise_condition(std::move(found), finding_lifetime);
+      node_.conditions->raise(std::move(found), finding_lifetime);
     exclude_foreign_servers();
-    with_.server->space().quorum_lacks_space = latest_.quorum_lacks_space();
-    with_.server->space().quorum_limit = latest_.quorum_state_limit();
+    node_.leads->space().quorum_lacks_space = latest_.quorum_lacks_space();
+    node_.leads->space().quorum_limit = latest_.quorum_state_limit();
     m::TransferRaftLeadership transfer;
     transfer.set_id(latest_.successor_with_space());
     if (!transfer.id().empty())
-      caf::anon_send(with_.raft_peer, std::move(transfer));
+      caf::anon_send(node_.raft_peer, std::move(transfer));
   }
 
   void exclude_foreign_servers() {
     std::set<std::string> names;
-    for (const auto all = with_.servers->all(); const auto& [id, link] : *all) {
+    for (const auto all = settings_.servers->all(); const auto& [id, link] : *all) {
       const auto& node = link.server.node();
-      if (with_.nodes->is_foreign(node) &&
+      if (settings_.nodes->is_foreign(node) &&
           std::ranges::count(latest_.others, node, &surveyed_server::node) == 0)
         names.insert(node);  // silence does not make it one of ours
     }
@@ -362,43 +358,45 @@ class cluster_monitor_state {
           !latest_.is_voter(other.id) && latest_.is_configured(other.id)) {
         m::RemoveRaftServer removal;
         removal.set_id(other.id);
-        caf::anon_send(with_.raft_peer, std::move(removal));
+        caf::anon_send(node_.raft_peer, std::move(removal));
       }
     }
-    with_.server->set_has_rival(names.size() > silent);
-    if (with_.nodes->set_foreign(names))
-      caf::anon_send(with_.leader_duties, m::MemberEvent{});
+    node_.leads->set_has_rival(names.size() > silent);
+    if (settings_.nodes->set_foreign(names))
+      caf::anon_send(settings_.leader_duties, m::MemberEvent{});
   }
 
   // Consul would add this server to its Raft configuration, and its clients would use it.
   void on_live_consul_server(const std::string& node) {
-    if (!with_.give_up || now() > started_ + bootstrap_probation)
+    if (!settings_.give_up || now() > started_ + bootstrap_probation)
       return;
     log::error(
         "agent: this server has bootstrapped its own cluster, but the Consul server {} of its "
         "datacenter is running. Stop Consul's servers first, or rehearse with -drill",
         node);
-    const auto stop = std::exchange(with_.give_up, nullptr);
-    self_->request(with_.pool, caf::infinite, m::LeavePool{})
+    const auto stop = std::exchange(settings_.give_up, nullptr);
+    self_->request(node_.pool, caf::infinite, m::LeavePool{})
         .then([stop](const m::Done&) { stop(); }, [stop](const caf::error&) { stop(); });
   }
 
   caf::result<m::ClusterDiscarded> on_discard(const m::DiscardCluster& request) {
     if (!request.has_successor())
-      return discard_cluster(*self_, with_, latest_, request);
-    if (request.cluster() != m::history_text(with_.server->history()))
+      return discard_cluster(*self_, settings_, latest_, request);
+    if (request.cluster() != m::history_text(node_.leads->history()))
       return to_caf({m::errc::conflict, "it no longer belongs to that cluster"});
     if (is_discarded_)  // the end of the connection tells the leader that this server has stopped
       return held_.emplace_back(self_->make_response_promise<m::ClusterDiscarded>());
     is_discarded_ = !request.dry_run();
     if (is_discarded_)  // after the response has left
-      self_->delayed_send(self_, discard_delay, request.successor());
+      self_->after(discard_delay, [this, successor = request.successor()] {
+        settings_.join({successor.cluster_id(), successor.generation()},
+                       "an operator has discarded this server's cluster");
+      });
     return m::ClusterDiscarded();
   }
 
-  pointer self_;
-  dependencies with_;
-  seen_state& seen_ = process_seen_state();
+  monitor_settings settings_;
+  seen_state& seen_ = *node_.seen;
   instant started_{0};
   std::map<std::string, datacenter_watch> watches_;
   server_survey latest_;
@@ -412,11 +410,9 @@ class cluster_monitor_state {
 
 }  // namespace
 
-cluster_monitor_actor spawn_cluster_monitor(caf::actor_system& system, dependencies given) {
-  return spawn_metered(system,
-                       [given = std::move(given)](cluster_monitor_state::pointer self) mutable {
-                         return self->state.start(std::move(given));
-                       });
+cluster_monitor_actor start(const node_context& node, monitor_settings settings) {
+  return node.serve<answerer::cluster_monitor>(
+      spawn_state<cluster_monitor_state>(node, std::move(settings)));
 }
 
 }  // namespace troupe::actors::cluster_monitor

@@ -7,27 +7,17 @@
 
 #include <caf/actor.hpp>
 
-#include "actors/authorization/authorize.hpp"
 #include "actors/cluster/interface.hpp"
 #include "actors/cluster/monitor/server_survey.hpp"
-#include "actors/cluster_view/leadership.hpp"
 #include "actors/cluster_view/node_directory.hpp"
-#include "actors/gossip_member/interface.hpp"
 #include "actors/rpc/transport/link_directory.hpp"
+#include "actors/runtime/node_context.hpp"
 
 namespace troupe::actors::cluster_monitor {
 
-struct dependencies {
-  std::string datacenter;
-  std::string node;
-  std::string id;
-  access_rules access;
+struct monitor_settings {
   std::shared_ptr<const link::link_directory> servers;
-  gossip_member_actor pool;
-  std::function<std::size_t()> pool_members;
   // Of a server.
-  leadership* server = nullptr;
-  caf::actor raft_peer;
   caf::actor leader_duties;
   std::shared_ptr<node_directory> nodes;
   std::function<void(const server_survey&)> on_survey;  // may be unset
@@ -37,6 +27,6 @@ struct dependencies {
   std::function<void()> give_up;
 };
 
-cluster_monitor_actor spawn_cluster_monitor(caf::actor_system& system, dependencies given);
+cluster_monitor_actor start(const node_context& node, monitor_settings settings);
 
 }  // namespace troupe::actors::cluster_monitor

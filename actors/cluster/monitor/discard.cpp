@@ -58,12 +58,12 @@ std::set<std::string> unreachable_servers(const server_survey& survey,
 // Describes all other clusters, and asks their servers whether they accept the token.
 class discard_preview : public std::enable_shared_from_this<discard_preview> {
  public:
-  discard_preview(cluster_monitor_actor::base& self, const dependencies& with)
+  discard_preview(actor_of<cluster_monitor_actor>& self, const monitor_settings& with)
       : self_(self), with_(with), response_(self.make_response_promise<m::ClusterDiscarded>()) {}
 
   caf::result<m::ClusterDiscarded> start(const server_survey& survey, const std::string& token) {
-    const auto own = with_.server->history();
-    preview_.set_datacenter(with_.datacenter);
+    const auto own = self_.own_node().leads->history();
+    preview_.set_datacenter(self_.own_node().datacenter);
     preview_.set_cluster_id(m::cluster_id_text(own.cluster));
     for (const auto& [id, servers] : survey.foreign()) {
       auto& other = *preview_.add_others();
@@ -102,8 +102,8 @@ class discard_preview : public std::enable_shared_from_this<discard_preview> {
       response_.deliver(std::move(preview_));
   }
 
-  cluster_monitor_actor::base& self_;
-  const dependencies& with_;
+  actor_of<cluster_monitor_actor>& self_;
+  const monitor_settings& with_;
   caf::typed_response_promise<m::ClusterDiscarded> response_;
   m::ClusterDiscarded preview_;
   std::size_t missing_ = 1;  // start() counts as one
@@ -111,7 +111,7 @@ class discard_preview : public std::enable_shared_from_this<discard_preview> {
 
 class discard_request : public std::enable_shared_from_this<discard_request> {
  public:
-  discard_request(cluster_monitor_actor::base& self, caf::actor raft_peer,
+  discard_request(actor_of<cluster_monitor_actor>& self, caf::actor raft_peer,
                   std::vector<link::server_link> servers, m::DiscardCluster request)
       : self_(self),
         raft_peer_(std::move(raft_peer)),
@@ -187,7 +187,7 @@ class discard_request : public std::enable_shared_from_this<discard_request> {
 
   void fail(std::string why) { response_.deliver(to_caf({m::errc::conflict, std::move(why)})); }
 
-  cluster_monitor_actor::base& self_;
+  actor_of<cluster_monitor_actor>& self_;
   caf::actor raft_peer_;
   std::vector<link::server_link> servers_;
   m::DiscardCluster request_;
@@ -198,18 +198,18 @@ class discard_request : public std::enable_shared_from_this<discard_request> {
 
 }  // namespace
 
-caf::result<m::ClusterDiscarded> discard_cluster(cluster_monitor_actor::base& self,
-                                                 const dependencies& with,
+caf::result<m::ClusterDiscarded> discard_cluster(actor_of<cluster_monitor_actor>& self,
+                                                 const monitor_settings& with,
                                                  const server_survey& survey,
                                                  const m::DiscardCluster& request) {
-  if (!with.server->leads()) {
-    const auto leader = with.server->leader();
+  if (!self.own_node().leads->leads()) {
+    const auto leader = self.own_node().leads->leader();
     return to_caf({m::errc::not_leader, leader ? *leader : ""});
   }
   const auto& token = request.context().token();
   if (request.dry_run())
     return std::make_shared<discard_preview>(self, with)->start(survey, token);
-  const auto own = with.server->history();
+  const auto own = self.own_node().leads->history();
   if (request.cluster() == m::history_text(own))
     return to_caf({m::errc::bad_request,
                    "that is this agent's own cluster: run this on a server of the one to keep"});
@@ -232,8 +232,9 @@ caf::result<m::ClusterDiscarded> discard_cluster(cluster_monitor_actor::base& se
                        servers.front().server.node() + ". Discarding it needs -force (?force)"});
   if (survey.own.status.configuration().feature_level() <= m::compatible_feature_level)
     return to_caf(m::needs_finalized_upgrade());
-  return std::make_shared<discard_request>(self, with.raft_peer, std::move(servers),
-                                           relayed_discard(token, discarded, own))
+  return std::make_shared<discard_request>(
+             self, caf::actor_cast<caf::actor>(self.own_node().raft_peer), std::move(servers),
+             relayed_discard(token, discarded, own))
       ->start();
 }
 

@@ -71,17 +71,10 @@ void rpc_actors::track_seen_state(actors::link::link_options& options) {
 }
 
 void agent_actors::start_cluster_monitor(std::function<void()> give_up) {
-  actors::cluster_monitor::dependencies given;
-  given.datacenter = config.datacenter;
-  given.node = config.node_name;
-  given.id = data.id;
-  given.access = security.access;
+  actors::cluster_monitor::monitor_settings given;
   given.servers = view.servers;
-  given.pool = members.gossip->lan();
-  given.pool_members = members.counter();
+
   if (config.server) {
-    given.server = &view.leads;
-    given.raft_peer = caf::actor_cast<caf::actor>(server.raft.peer);
     given.leader_duties = caf::actor_cast<caf::actor>(server.duties);
     given.nodes = view.nodes;
     if (data.copies)
@@ -95,10 +88,8 @@ void agent_actors::start_cluster_monitor(std::function<void()> give_up) {
     if (config.bootstrap && (data.is_new_server || config.source.has_bootstrap_snapshot()))
       given.give_up = std::move(give_up);
   }
-  const auto monitor =
-      host.own(actors::cluster_monitor::spawn_cluster_monitor(*host.system, std::move(given)));
-  host.add_handler<actors::answerer::cluster_monitor>(monitor);
-  cluster_monitor = caf::actor_cast<caf::actor>(monitor);
+  cluster_monitor =
+      caf::actor_cast<caf::actor>(actors::cluster_monitor::start(host.context, std::move(given)));
 }
 
 }  // namespace troupe::agent
