@@ -13,6 +13,7 @@
 #include "actors/gossip_member/interface.hpp"
 #include "actors/rpc/transport/peer_links_actor.hpp"
 #include "actors/runtime/latest.hpp"
+#include "actors/runtime/node_context.hpp"
 #include "actors/wan_federator/federation.hpp"
 #include "messages/cluster/link.pb.h"
 
@@ -20,15 +21,10 @@ namespace troupe::actors::wan {
 
 using wan_federator_actor = caf::typed_actor<
     // From the gossip_member of the WAN pool.
-    caf::reacts_to<m::MemberEvent>,
-    // INTERNAL: the pools are looked at again.
-    caf::reacts_to<m::FederationTick>>;
+    caf::reacts_to<m::MemberEvent>>;
 
-struct wan_federator_needs {
-  std::string datacenter;
-  std::string node;  // this one's name in the LAN pool
+struct wan_federator_settings {
   bool serves_consul = false;
-  gossip_member_actor lan;
   gossip_member_actor wan;
   link::peer_links_actor links;
   std::shared_ptr<latest<federation>> known;  // read by the routers, on any thread
@@ -38,6 +34,6 @@ struct wan_federator_needs {
   std::function<bool(const std::set<std::string>&)> save = {};  // false: it failed
 };
 
-wan_federator_actor spawn_wan_federator(caf::actor_system& system, wan_federator_needs needs);
+void start(const node_context& node, wan_federator_settings settings);
 
 }  // namespace troupe::actors::wan

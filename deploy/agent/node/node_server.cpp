@@ -192,17 +192,13 @@ void rpc_actors::start_federator() {
                         saved.error().detail);
     return saved.has_value();
   };
-  host.own(actors::wan::spawn_wan_federator(*host.system,
-                                            {.datacenter = config.datacenter,
-                                             .node = config.node_name,
-                                             .serves_consul = config.serve_consul_wan,
-                                             .lan = members.gossip->lan(),
-                                             .wan = members.gossip->wan(),
-                                             .links = links,
-                                             .known = view.datacenters,
-                                             .saved = before->unseen,
-                                             .saved_lifetime = config.reconnect_timeout_wan,
-                                             .save = save}));
+  actors::wan::start(host.context, {.serves_consul = config.serve_consul_wan,
+                                    .wan = members.gossip->wan(),
+                                    .links = links,
+                                    .known = view.datacenters,
+                                    .saved = before->unseen,
+                                    .saved_lifetime = config.reconnect_timeout_wan,
+                                    .save = save});
 }
 
 void server_actors::start_replicators(const actors::router_actor& router) {
