@@ -15,7 +15,7 @@ namespace {
 
 class acl_replicator final : public replicator {
  public:
-  acl_replicator(replicator_needs given, acl_replication_options options)
+  acl_replicator(replicator_settings given, acl_replication_options options)
       : replicator(std::move(given), {.kind = "acl",
                                       .gauges = {"acl-policies", "acl-roles", "acl-tokens"},
                                       .permissions = "acl:read, or acl:write to replicate tokens"}),
@@ -39,7 +39,7 @@ class acl_replicator final : public replicator {
     auto report = std::make_shared<m::AclReplication>();
     report->set_enabled(true);
     report->set_running(is_leader() && !is_stopped());
-    report->set_source_datacenter(needs().source);
+    report->set_source_datacenter(settings().source);
     report->set_replication_type(with_tokens_ ? "tokens" : "policies");
     report->set_replicated_index(status.replicated_index());
     report->set_replicated_role_index(status.replicated_index());
@@ -75,7 +75,7 @@ class acl_replicator final : public replicator {
   }
 
   m::AclCopyQuery source_query() const {
-    auto query = with_token<m::AclCopyQuery>(needs().source);
+    auto query = with_token<m::AclCopyQuery>(settings().source);
     query.set_without_tokens(!with_tokens_);
     return query;
   }
@@ -140,10 +140,9 @@ class acl_replicator final : public replicator {
 
 }  // namespace
 
-replicator_actor spawn_acl_replicator(caf::actor_system& system, replicator_needs needs,
-                                      acl_replication_options options) {
-  return spawn_replicator(system,
-                          std::make_shared<acl_replicator>(std::move(needs), std::move(options)));
+void start_acl_replicator(const node_context& node, replicator_settings settings,
+                          acl_replication_options options) {
+  start_replicator(node, std::make_shared<acl_replicator>(std::move(settings), std::move(options)));
 }
 
 }  // namespace troupe::actors::replication

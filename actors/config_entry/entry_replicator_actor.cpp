@@ -12,7 +12,7 @@ namespace {
 
 class entry_replicator final : public replicator {
  public:
-  explicit entry_replicator(replicator_needs given)
+  explicit entry_replicator(replicator_settings given)
       : replicator(std::move(given),
                    {.kind = "config-entries",
                     .gauges = {"config-entries"},
@@ -26,7 +26,7 @@ class entry_replicator final : public replicator {
     at_source_.Clear();
     if (seen_ == 0)
       return read_page({});
-    auto query = with_token<m::ConfigEntriesQuery>(needs().source);
+    auto query = with_token<m::ConfigEntriesQuery>(settings().source);
     query.mutable_page();  // an empty one asks for the index only
     block_after(*query.mutable_options(), seen_);
     ask_source(std::move(query), [this](const m::ConfigEntries& response) {
@@ -38,7 +38,7 @@ class entry_replicator final : public replicator {
   }
 
   void read_page(const std::string& after) {
-    auto query = with_token<m::ConfigEntriesQuery>(needs().source);
+    auto query = with_token<m::ConfigEntriesQuery>(settings().source);
     query.mutable_page()->set_after(after);
     query.mutable_page()->set_bytes_max(page_bytes_max);
     ask_source(std::move(query), [this, is_first = after.empty()](const m::ConfigEntries& page) {
@@ -72,8 +72,8 @@ class entry_replicator final : public replicator {
 
 }  // namespace
 
-replicator_actor spawn_entry_replicator(caf::actor_system& system, replicator_needs needs) {
-  return spawn_replicator(system, std::make_shared<entry_replicator>(std::move(needs)));
+void start_entry_replicator(const node_context& node, replicator_settings settings) {
+  start_replicator(node, std::make_shared<entry_replicator>(std::move(settings)));
 }
 
 }  // namespace troupe::actors::replication

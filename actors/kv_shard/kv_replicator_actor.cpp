@@ -19,13 +19,14 @@ constexpr std::uint32_t unsized_page_keys_max = 64;
 // Each is looked up at the destination, all at once.
 constexpr int changed_keys_max = 256;
 
-metric_labels labels_of(const replicator_needs& needs, const std::string& prefix) {
-  return {{"from", needs.source}, {"to", needs.destination}, {"prefix", prefix}};
+metric_labels labels_of(const replicator_settings& settings, const std::string& prefix) {
+  return {{"from", settings.source}, {"to", settings.destination}, {"prefix", prefix}};
 }
 
 class kv_replicator final : public replicator {
  public:
-  kv_replicator(const replicator_needs& given, const std::string& prefix)
+  kv_replicator(metrics_registry& metrics, const replicator_settings& given,
+                const std::string& prefix)
       : replicator(given, {.kind = "kv",
                            .prefix = prefix,
                            .gauges = {"kv"},
@@ -33,12 +34,11 @@ class kv_replicator final : public replicator {
                            .permissions = "key:read on the whole prefix at a remote source, and "
                                           "key:write at a remote destination"}),
         way_{.from = given.source, .to = given.destination, .prefix = prefix},
-        lag_gauge_(
-            process_metrics().gauge({"kv.replication.lag", labels_of(given, prefix)},
-                                    "Seconds since the replica was last in sync with its source.")),
-        shadowed_gauge_(process_metrics().gauge(
-            {"kv.replication.shadowed", labels_of(given, prefix)},
-            "Keys that are not replicated because the destination wrote its own.")) {}
+        lag_gauge_(metrics.gauge({"kv.replication.lag", labels_of(given, prefix)},
+                                 "Seconds since the replica was last in sync with its source.")),
+        shadowed_gauge_(
+            metrics.gauge({"kv.replication.shadowed", labels_of(given, prefix)},
+                          "Keys that are not replicated because the destination wrote its own.")) {}
 
  private:
   void reset() override {
@@ -199,9 +199,9 @@ class kv_replicator final : public replicator {
 
 }  // namespace
 
-replicator_actor spawn_kv_replicator(caf::actor_system& system, const replicator_needs& needs,
-                                     const std::string& prefix) {
-  return spawn_replicator(system, std::make_shared<kv_replicator>(needs, prefix));
+void start_kv_replicator(const node_context& node, const replicator_settings& settings,
+                         const std::string& prefix) {
+  start_replicator(node, std::make_shared<kv_replicator>(*node.metrics, settings, prefix));
 }
 
 }  // namespace troupe::actors::replication

@@ -4,7 +4,6 @@
 #include <iterator>
 
 #include <caf/actor_system.hpp>
-#include <caf/stateful_actor.hpp>
 #include <fmt/core.h>
 
 #include "actors/acl/requests.hpp"
@@ -14,7 +13,7 @@
 #include "actors/rpc/freshness.hpp"
 #include "actors/rpc/query_time.hpp"
 #include "actors/rpc/writes.hpp"
-#include "actors/runtime/spawn_metered.hpp"
+#include "actors/runtime/actor_state.hpp"
 #include "actors/telemetry/log.hpp"
 #include "messages/cluster/cluster_id.hpp"
 #include "messages/config_entry/definition.hpp"
@@ -51,10 +50,7 @@ nanoseconds pause_between_comparisons(nanoseconds took, bool is_dry_run) {
   return is_dry_run ? took * dry_run_factor : std::clamp<nanoseconds>(took * factor, 10s, 10min);
 }
 
-nanoseconds retry_pause(int failures) {
-  constexpr int doublings_max = 3;
-  return 1s * (1 << std::min(failures - 1, doublings_max));
-}
+constexpr backoff retry_pauses{1s, 8s, 0};
 
 bool involves_consul(std::uint64_t followed_id, std::uint64_t source_id) {
   return followed_id == consul::consul_cluster_id || source_id == consul::consul_cluster_id;
@@ -68,19 +64,30 @@ std::string resume_command(const std::string& source, std::uint64_t followed_id,
              : "\"troupe operator cluster accept\" in " + source;
 }
 
-struct replicator_state {
+struct replicator_state : actor_state<replicator_actor> {
   static constexpr const char* name = "replicator";
+  using actor_state::actor_state;
+
+  replicator_actor::behavior_type start(std::shared_ptr<replicator> given) {
+    logic = std::move(given);
+    return logic->start(self_);
+  }
+
   std::shared_ptr<replicator> logic;
 };
 
 }  // namespace
 
-replicator::replicator(replicator_needs needs, replicator_traits traits)
-    : needs_(std::move(needs)), traits_(std::move(traits)), published_(needs_.board->add_slot()) {
+replicator::replicator(replicator_settings settings, replicator_traits traits)
+    : settings_(std::move(settings)),
+      traits_(std::move(traits)),
+      published_(settings_.board->add_slot()) {}
+
+void replicator::make_gauges() {
   for (const auto& name : traits_.gauges) {
     const auto gauge = [&](const std::string& suffix, const std::string& help) {
-      return &process_metrics().gauge({"leader.replication." + name + suffix, traits_.labels},
-                                      help);
+      return &own_node().metrics->gauge({"leader.replication." + name + suffix, traits_.labels},
+                                        help);
     };
     gauges_.push_back(
         {gauge(".status", "1 if the last round of replication succeeded, else 0."),
@@ -90,36 +97,29 @@ replicator::replicator(replicator_needs needs, replicator_traits traits)
   }
 }
 
-replicator_actor::behavior_type replicator::start(replicator_actor::pointer self) {
+replicator_actor::behavior_type replicator::start(actor_of<replicator_actor>* self) {
   self_ = self;
-  self_->send(needs_.raft_peer, m::SubscribeToLeadership{});
-  self_->send(needs_.state_machine, subscription_to_everything());
+  make_gauges();
+  round_timer_.emplace(*self_, [this] { next_round(); });
+  self_->on_leadership([this] { restart(); });
+  self_->every_while_leading(status_interval, [this] { publish(); });
+  self_->send(own_node().state_machine, subscription_to_everything());
   restart();
-  return {
-      [this](const m::LeadershipChanged& change) {
-        if (change.is_leader() == is_leader_ && change.term() == term_)
-          return;
-        is_leader_ = change.is_leader();
-        term_ = change.term();
-        restart();
-      },
-      [this](const m::ChangeSet&) { restart(); },
-      [this](const m::ReplicationTick&) { on_tick(); },
-  };
+  return {[this](const m::ChangeSet&) { restart(); }};
 }
 
 // -- rounds ---------------------------------------------------------------------------
 
 void replicator::restart() {
   abandon_round();
-  round_due_.reset();
+  round_timer_->cancel();
   source_id_ = followed_id_;
   failures_ = 0;
   has_synced_ = false;
   logged_cause_.clear();
   lag_ = lag_clock(now());
   status_.Clear();
-  if (is_leader_)
+  if (self_->leads())
     wait_for(0s);
   publish();
 }
@@ -140,26 +140,15 @@ void replicator::restart_round() {
 }
 
 void replicator::wait_for(nanoseconds pause) {
-  round_due_ = now() + pause;
-  tick_.send_at(self_, *round_due_);
-}
-
-void replicator::on_tick() {
-  tick_.came(now());
-  if (!is_leader_)
-    return;
-  if (round_due_ && *round_due_ <= now())
-    next_round();
-  publish();
-  tick_.send_at(self_, std::min(round_due_.value_or(time_point::max()), now() + status_interval));
+  round_timer_->fire_at(now() + pause);
 }
 
 void replicator::next_round() {
-  round_due_.reset();
   if (check_due_ <= now())
     check_source();
   else
     begin_round();
+  publish();
 }
 
 void replicator::begin_round() {
@@ -235,7 +224,7 @@ void replicator::note_pending(const m::Command& command) {
 void replicator::write_more() {
   for (; !writes_.empty() && writes_in_flight_ < writes_in_flight_max; writes_.pop_front()) {
     ++writes_in_flight_;
-    auto proposal = as_server<m::Propose>(needs_.destination);
+    auto proposal = as_server<m::Propose>(settings_.destination);
     *proposal.mutable_command() = std::move(writes_.front());
     ask(std::move(proposal), [this](const m::CommandResult& result) {
       if (!result.error().empty())
@@ -274,7 +263,7 @@ void replicator::finish_round(std::uint64_t index) {
     has_synced_ = true;
     lag_.on_applied(now(), traits_.pause + with_most_jitter(poll_wait) + poll_margin);
     status_.set_replicated_index(index);
-    status_.set_last_success(needs_.unix_now_ns());
+    status_.set_last_success(own_node().unix_now_ns());
     wait_for(traits_.pause);
   }
   publish();
@@ -290,10 +279,11 @@ void replicator::fail(const m::failure& why) {
   if ((is_denied || failures_ > (means_outage(why) ? quiet_outages : quiet_failures)) &&
       is_log_due(cause))
     log::warn("replication: {} failed: {}", label(), cause);
-  status_.set_last_error(needs_.unix_now_ns());
+  status_.set_last_error(own_node().unix_now_ns());
   status_.set_last_error_message(cause);
   status_.clear_pending_removals();
-  wait_for(means_outage(why) ? outage_retry_pause : retry_pause(failures_));
+  wait_for(means_outage(why) ? outage_retry_pause
+                             : retry_pauses.unreported_delay(failures_ - 1, 0));
   publish();
 }
 
@@ -306,9 +296,9 @@ void replicator::check_source() {
     query.mutable_context()->set_datacenter(datacenter);
     return query;
   };
-  ask(probe(needs_.destination), [this, probe](const m::AclRights& destination) {
+  ask(probe(settings_.destination), [this, probe](const m::AclRights& destination) {
     destination_id_ = destination.meta().cluster_id();
-    ask(probe(needs_.source),
+    ask(probe(settings_.source),
         [this](const m::AclRights& source) { read_followed_id(source.meta().cluster_id()); });
   });
 }
@@ -317,13 +307,13 @@ void replicator::check_source() {
 void replicator::read_followed_id(std::uint64_t source_id) {
   if (!destination_is_upgraded())
     return on_checked(source_id, followed_id_ != 0 ? followed_id_ : source_id);
-  auto query = as_server<m::ReplicationStatusQuery>(needs_.destination);
+  auto query = as_server<m::ReplicationStatusQuery>(settings_.destination);
   query.set_sources_only(true);
   query.set_prefix(traits_.prefix);
   ask(std::move(query), [this, source_id](const m::ReplicationStatus& status) {
     const bool was_recorded = std::exchange(recorded_id_, 0) != 0;
     for (const auto& each : status.sources()) {
-      if (each.datacenter() == needs_.source)
+      if (each.datacenter() == settings_.source)
         recorded_id_ = each.cluster_id();
     }
     // What was followed before the destination could record it still counts.
@@ -335,9 +325,9 @@ void replicator::read_followed_id(std::uint64_t source_id) {
 }
 
 void replicator::record_followed_id(std::uint64_t id) {
-  auto proposal = as_server<m::Propose>(needs_.destination);
+  auto proposal = as_server<m::Propose>(settings_.destination);
   auto& set = *proposal.mutable_command()->mutable_replication_source();
-  set.mutable_source()->set_datacenter(needs_.source);
+  set.mutable_source()->set_datacenter(settings_.source);
   set.mutable_source()->set_cluster_id(id);
   set.set_prefix(traits_.prefix);
   ask(std::move(proposal), [this](const m::CommandResult& result) {
@@ -359,13 +349,13 @@ void replicator::on_checked(std::uint64_t source_id, std::uint64_t followed_id) 
   if (is_stopped()) {
     lag_.on_failure();
     if (!was_stopped) {
-      status_.set_last_error(needs_.unix_now_ns());
+      status_.set_last_error(own_node().unix_now_ns());
       status_.set_last_error_message(stop_reason());
     }
     if (!was_stopped || stop_logged_at_ + log_repeat_interval <= now()) {
       stop_logged_at_ = now();
       log::error("replication: {} is stopped: {}. Once it has its data, run {}", label(),
-                 stop_reason(), resume_command(needs_.source, followed_id_, source_id_));
+                 stop_reason(), resume_command(settings_.source, followed_id_, source_id_));
     }
   } else if (was_stopped) {
     log::info("replication: {} resumes with cluster {}", label(), m::cluster_id_text(source_id_));
@@ -377,8 +367,9 @@ void replicator::on_checked(std::uint64_t source_id, std::uint64_t followed_id) 
 
 std::string replicator::stop_reason() const {
   if (involves_consul(followed_id_, source_id_))
-    return fmt::format("the servers of {} have switched between Consul and troupe", needs_.source);
-  return fmt::format("{} was rebuilt: its cluster ID changed from {} to {}", needs_.source,
+    return fmt::format("the servers of {} have switched between Consul and troupe",
+                       settings_.source);
+  return fmt::format("{} was rebuilt: its cluster ID changed from {} to {}", settings_.source,
                      m::cluster_id_text(followed_id_), m::cluster_id_text(source_id_));
 }
 
@@ -396,21 +387,21 @@ bool replicator::is_log_due(const std::string& cause) {
 std::string replicator::label() const {
   const auto what =
       traits_.prefix.empty() ? traits_.kind : traits_.kind + " " + m::go_quote(traits_.prefix);
-  return fmt::format("{} from {} to {}", what, needs_.source, needs_.destination);
+  return fmt::format("{} from {} to {}", what, settings_.source, settings_.destination);
 }
 
 void replicator::publish() {
   const bool is_ok = !is_stopped() && failures_ == 0 && has_synced_;
   status_.set_kind(traits_.kind);
-  status_.set_source(needs_.source);
-  status_.set_destination(needs_.destination);
+  status_.set_source(settings_.source);
+  status_.set_destination(settings_.destination);
   status_.set_prefix(traits_.prefix);
   status_.set_state(is_stopped()    ? "stopped"
                     : failures_ > 0 ? "failing"
                     : is_ok         ? "ok"
                                     : "syncing");
   const auto lag = std::chrono::floor<std::chrono::milliseconds>(lag_.lag(now()));
-  status_.set_lag_seconds(is_leader_ ? std::chrono::duration<double>(lag).count() : 0);
+  status_.set_lag_seconds(self_->leads() ? std::chrono::duration<double>(lag).count() : 0);
   status_.set_followed_cluster_id(m::cluster_id_text(followed_id_));
   status_.set_source_cluster_id(m::cluster_id_text(source_id_));
   status_.set_stop_reason(is_stopped() ? stop_reason() : std::string());
@@ -423,7 +414,7 @@ void replicator::publish() {
   published_->store(std::make_shared<const m::ReplicatorStatus>(status_));
   for (const auto& each : gauges_) {
     const auto set = [this](gauge_metric* gauge, double value) {
-      is_leader_ ? gauge->set(value) : gauge->set_unknown();
+      self_->leads() ? gauge->set(value) : gauge->set_unknown();
     };
     set(each.status, is_ok ? 1 : 0);
     set(each.index, static_cast<double>(status_.replicated_index()));
@@ -432,13 +423,8 @@ void replicator::publish() {
   }
 }
 
-replicator_actor spawn_replicator(caf::actor_system& system, std::shared_ptr<replicator> logic) {
-  return spawn_metered(system,
-                       [logic = std::move(logic)](
-                           replicator_actor::stateful_pointer<replicator_state> self) mutable {
-                         self->state.logic = std::move(logic);
-                         return self->state.logic->start(self);
-                       });
+void start_replicator(const node_context& node, std::shared_ptr<replicator> logic) {
+  node.own(spawn_state<replicator_state>(node, std::move(logic)));
 }
 
 }  // namespace troupe::actors::replication

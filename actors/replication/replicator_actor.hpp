@@ -16,13 +16,11 @@
 #include <utility>
 #include <vector>
 
-#include <caf/typed_event_based_actor.hpp>
-
 #include "actors/authorization/own_request.hpp"
 #include "actors/replication/lag_clock.hpp"
 #include "actors/replication/replicators.hpp"
+#include "actors/runtime/actor_base.hpp"
 #include "actors/runtime/errors.hpp"
-#include "actors/runtime/next_tick.hpp"
 #include "actors/telemetry/metrics.hpp"
 #include "messages/command.pb.h"
 #include "messages/limits.hpp"
@@ -44,12 +42,12 @@ struct replicator_traits {
 
 class replicator {
  public:
-  replicator(replicator_needs needs, replicator_traits traits);
+  replicator(replicator_settings settings, replicator_traits traits);
   virtual ~replicator() = default;
   replicator(const replicator&) = delete;
   replicator& operator=(const replicator&) = delete;
 
-  replicator_actor::behavior_type start(replicator_actor::pointer self);
+  replicator_actor::behavior_type start(actor_of<replicator_actor>* self);
 
  protected:
   // Forgets all progress: the next round compares everything, and does not block.
@@ -58,8 +56,9 @@ class replicator {
   // Completes the status before it is published, about once a second.
   virtual void on_status(m::ReplicatorStatus& /*status*/) {}
 
-  const replicator_needs& needs() const { return needs_; }
-  bool is_leader() const { return is_leader_; }
+  const replicator_settings& settings() const { return settings_; }
+  const node_context& own_node() const { return self_->own_node(); }
+  bool is_leader() const { return self_->leads(); }
   // Then a round is a dry run, which only counts what it would do.
   bool is_stopped() const { return source_id_ != followed_id_; }
   // A datacenter gets its cluster ID once none of its servers runs 0.10.0.
@@ -70,7 +69,7 @@ class replicator {
   Request with_token(const std::string& datacenter) const {
     Request request;
     request.mutable_context()->set_datacenter(datacenter);
-    request.mutable_context()->set_token(needs_.token());
+    request.mutable_context()->set_token(settings_.token());
     request.mutable_context()->set_rate_exempt(true);
     return request;
   }
@@ -79,7 +78,7 @@ class replicator {
   Request as_server(const std::string& datacenter) const {
     auto request = as_this_node<Request>();
     request.mutable_context()->set_datacenter(datacenter);
-    request.mutable_context()->set_agent_token(needs_.token());
+    request.mutable_context()->set_agent_token(settings_.token());
     return request;
   }
   // Makes it a blocking query, unless `index` is 0.
@@ -89,7 +88,7 @@ class replicator {
   void ask(Request request, Then then) {
     // check_source() decides what a rebuilt source means. A rebuilt destination is refilled.
     request.mutable_context()->set_any_cluster(true);
-    self_->request(needs_.router, caf::infinite, std::move(request))
+    self_->request(self_->own_node().router, caf::infinite, std::move(request))
         .then(
             [this, round = round_, then](answer_to<Request>& response) {
               if (round == round_)
@@ -142,10 +141,10 @@ class replicator {
     void add(std::string_view name);
   };
 
-  time_point now() const { return self_->clock().now(); }
+  time_point now() const { return self_->now(); }
+  void make_gauges();
   void restart();
   void abandon_round();
-  void on_tick();
   void wait_for(std::chrono::nanoseconds pause);
   void next_round();
   void begin_round();
@@ -164,17 +163,14 @@ class replicator {
   std::string label() const;
   void publish();
 
-  replicator_needs needs_;
+  replicator_settings settings_;
   replicator_traits traits_;
   status_board::slot published_;
-  replicator_actor::pointer self_ = nullptr;
-  next_tick<m::ReplicationTick> tick_;
-  bool is_leader_ = false;
-  std::uint64_t term_ = 0;
+  actor_of<replicator_actor>* self_ = nullptr;
+  std::optional<timer> round_timer_;
 
   std::uint64_t round_ = 0;
-  std::optional<time_point> round_due_;  // unset: one is running, or this server does not lead
-  bool has_response_ = false;            // from the source, in this round
+  bool has_response_ = false;  // from the source, in this round
   std::optional<time_point> comparing_since_;
   time_point comparison_due_;
   // The source's generation and last restore, since reset().
@@ -202,6 +198,6 @@ class replicator {
   std::vector<gauge_set> gauges_;
 };
 
-replicator_actor spawn_replicator(caf::actor_system& system, std::shared_ptr<replicator> logic);
+void start_replicator(const node_context& node, std::shared_ptr<replicator> logic);
 
 }  // namespace troupe::actors::replication

@@ -17,7 +17,7 @@ namespace {
 
 class authority_follower final : public replicator {
  public:
-  explicit authority_follower(replicator_needs given)
+  explicit authority_follower(replicator_settings given)
       : replicator(std::move(given), {.kind = "ca",
                                       .gauges = {"ca"},
                                       .permissions = "operator:write",
@@ -27,7 +27,7 @@ class authority_follower final : public replicator {
   void reset() override { seen_ = 0; }
 
   void run_round() override {
-    auto query = with_token<m::CaRootsQuery>(needs().source);
+    auto query = with_token<m::CaRootsQuery>(settings().source);
     block_after(*query.mutable_options(), seen_);
     ask_source(std::move(query), [this](const m::CaRoots& primary) {
       if (primary.active_root_id().empty())
@@ -55,17 +55,17 @@ class authority_follower final : public replicator {
     constexpr std::int64_t ns_per_second = 1'000'000'000;
     return std::ranges::any_of(own.roots(), [&](const m::CaRoot& root) {
       return root.active() && root.id() == root_id &&
-             m::certificates::is_good_for_long(root, needs().unix_now_ns() / ns_per_second);
+             m::certificates::is_good_for_long(root, own_node().unix_now_ns() / ns_per_second);
     });
   }
 
   void request_intermediate(const std::string& trust_domain, bool has_followed) {
     // A Consul primary copies the subject, and an issuer must have one.
     auto own = m::certificates::make_leaf_request(
-        {}, {}, {}, {}, "sec-" + std::to_string(needs().unix_now_ns()) + ".consul.ca");
+        {}, {}, {}, {}, "sec-" + std::to_string(own_node().unix_now_ns()) + ".consul.ca");
     if (!own)
       return fail(own.error());
-    auto request = with_token<m::CaSignAuthority>(needs().source);
+    auto request = with_token<m::CaSignAuthority>(settings().source);
     request.set_request(std::move(own->request));
     ask_source(std::move(request), [this, trust_domain, has_followed,
                                     key = std::move(own->key)](m::CaSignedAuthority& response) {
@@ -85,11 +85,11 @@ class authority_follower final : public replicator {
     ask(std::move(configure), [this, domain, former_domain, has_followed](const m::CaConfigured&) {
       if (has_followed && domain != former_domain)
         log::warn("connect.ca: the trust domain changed from {} to {}, to match datacenter {}",
-                  former_domain, domain, needs().source);
+                  former_domain, domain, settings().source);
       log::info(
           "connect.ca: the intermediate CA is signed by the root of datacenter {}, in trust domain "
           "{}",
-          needs().source, domain);
+          settings().source, domain);
       finish_round(seen_);
     });
   }
@@ -99,8 +99,8 @@ class authority_follower final : public replicator {
 
 }  // namespace
 
-replicator_actor spawn_authority_follower(caf::actor_system& system, replicator_needs needs) {
-  return spawn_replicator(system, std::make_shared<authority_follower>(std::move(needs)));
+void start_authority_follower(const node_context& node, replicator_settings settings) {
+  start_replicator(node, std::make_shared<authority_follower>(std::move(settings)));
 }
 
 }  // namespace troupe::actors::replication

@@ -147,7 +147,7 @@ result<void> node::parts::start(callbacks tell) {
   members.start_observer(rpc.own_routers.front());
   rpc.start_federator();
   if (config.server)
-    server.start_replicators(rpc.own_routers.front());
+    server.start_replicators();
   rpc.start_cache();
   if (auto started = local.start_registry(); !started)
     return started;

@@ -237,7 +237,7 @@ struct server_actors : node_base, server_handles {
   std::shared_ptr<actors::net::socket_claim> peering_claim = {};  // null: this agent does not peer
 
   messages::result<void> start();
-  void start_replicators(const actors::router_actor& router);
+  void start_replicators();
   void start_leader_duties();
   std::optional<raft_departure> departure() const;  // unset on a client agent
   void apply(const agent_config& wanted) const;     // any thread

@@ -201,33 +201,28 @@ void rpc_actors::start_federator() {
                                     .save = save});
 }
 
-void server_actors::start_replicators(const actors::router_actor& router) {
+void server_actors::start_replicators() {
   namespace replication = actors::replication;
   if (peering)
-    caf::anon_send(peering, caf::actor_cast<caf::actor>(router));
+    caf::anon_send(peering, caf::actor_cast<caf::actor>(host.context.router));
   const auto between = [&](const std::string& source, const std::string& destination) {
-    return replication::replicator_needs{
+    return replication::replicator_settings{
         .source = source,
         .destination = destination,
         .token = [own = security.tokens] { return own->get(actors::agent_token::replication); },
-        .unix_now_ns = actors::unix_now_ns,
-        .board = replication_board,
-        .router = router,
-        .raft_peer = raft.peer,
-        .state_machine = raft.state_machine};
+        .board = replication_board};
   };
   for (const auto& block : config.replications)
-    host.own(replication::spawn_kv_replicator(*host.system, between(block.from, block.to),
-                                              block.prefix));
+    replication::start_kv_replicator(host.context, between(block.from, block.to), block.prefix);
   if (data.is_primary())
     return;
   const auto from_primary = between(config.primary_datacenter, config.datacenter);
-  host.own(replication::spawn_entry_replicator(*host.system, from_primary));
+  replication::start_entry_replicator(host.context, from_primary);
   if (config.connect.enabled)
-    host.own(replication::spawn_authority_follower(*host.system, from_primary));
+    replication::start_authority_follower(host.context, from_primary);
   if (config.acl.enabled)
-    host.own(replication::spawn_acl_replicator(*host.system, from_primary,
-                                               {config.token_replication, acl_replication}));
+    replication::start_acl_replicator(host.context, from_primary,
+                                      {config.token_replication, acl_replication});
 }
 
 void server_actors::start_leader_duties() {
