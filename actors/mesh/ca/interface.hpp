@@ -11,9 +11,7 @@ namespace troupe::actors {
 using leaf_keeper_actor =
     caf::typed_actor<caf::replies_to<m::LeafQuery>::with<m::LeafCertificate>,
                      // From the gateway: whoever waits with this ticket is gone.
-                     caf::reacts_to<m::CancelQuery>,
-                     // INTERNAL: a certificate is to be renewed, or somebody's wait is over.
-                     caf::reacts_to<m::LeafTick>>;
+                     caf::reacts_to<m::CancelQuery>>;
 
 static_assert(are_told_who_asks<leaf_keeper_actor>);
 

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "actors/runtime/backoff.hpp"
 #include "messages/limit_reached.hpp"
 #include "messages/limits/ca.hpp"
 
@@ -137,6 +138,7 @@ void leaf_core::on_signed(const order& which, LeafCertificate leaf, std::string 
   one.root_id = std::move(root_id);
   one.is_ordered = one.is_asked_for = false;
   one.pause = nanoseconds{0};
+  one.failures.on_success();
   one.ends = now + valid;
   std::uniform_int_distribution<nanoseconds::rep> later(
       0, std::max<nanoseconds::rep>(valid.count(), 0) / 6);
@@ -154,8 +156,10 @@ void leaf_core::on_refused(const order& which, const failure& why, time_point no
   auto& one = found->second;
   one.is_ordered = false;
   if (one.ends > now && why.code != errc::forbidden) {
-    one.pause = std::clamp(one.pause * 2, pause_min, pause_max);
+    one.pause = backoff{pause_min, pause_max}.next(one.pause);
     one.renewed_at = now + one.pause;
+    if (!which.service.empty())  // the keeper reports the node's own
+      one.failures.on_failure("Renewing the certificate of a service", why, one.pause);
     return;
   }
   kept_.erase(found);
@@ -193,7 +197,7 @@ std::size_t leaf_core::check_dates(std::int64_t unix_ns, time_point now) {
       one.date_pause = nanoseconds{0};
       continue;
     }
-    one.date_pause = std::clamp(one.date_pause * 2, date_pause_min, date_pause_max);
+    one.date_pause = backoff{date_pause_min, date_pause_max}.next(one.date_pause);
     one.date_check_at = now + one.date_pause;
     one.renewed_at = now;
     ++renewed;

@@ -15,6 +15,7 @@
 #include <string_view>
 #include <vector>
 
+#include "actors/telemetry/failure_streak.hpp"
 #include "messages/ca/connect.pb.h"
 #include "messages/result.hpp"
 
@@ -89,6 +90,7 @@ class leaf_core {
     time_point asked_at;
     nanoseconds pause{0};       // after the last failure
     nanoseconds date_pause{0};  // after the last renewal by check_dates()
+    failure_streak failures;
     time_point date_check_at = time_point::min();
     bool is_ordered = false;
     bool is_asked_for = false;  // since it was made

@@ -7,21 +7,18 @@
 #include <utility>
 
 #include <caf/actor_clock.hpp>
-#include <caf/stateful_actor.hpp>
-#include <caf/typed_event_based_actor.hpp>
 
 #include "actors/authorization/access_changes.hpp"
+#include "actors/authorization/authorize.hpp"
 #include "actors/authorization/own_request.hpp"
 #include "actors/mesh/ca/leaf_core.hpp"
 #include "actors/mesh/ca/node_csr.hpp"
 #include "actors/rpc/follower.hpp"
-#include "actors/rpc/hold_timeout.hpp"
 #include "actors/rpc/query_time.hpp"
+#include "actors/runtime/actor_state.hpp"
 #include "actors/runtime/cancelled.hpp"
 #include "actors/runtime/errors.hpp"
-#include "actors/runtime/next_tick.hpp"
 #include "actors/runtime/outside.hpp"
-#include "actors/runtime/spawn_metered.hpp"
 #include "actors/telemetry/log.hpp"
 #include "messages/ca/ingress_leaf.pb.h"
 #include "messages/ca/leaf.hpp"
@@ -56,28 +53,24 @@ nanoseconds valid_for(const m::LeafCertificate& leaf) {
 using full_leaf_keeper =
     leaf_keeper_actor::extend<caf::replies_to<m::IngressLeafQuery>::with<m::LeafCertificate>>;
 
-class leaf_keeper_state {
+class leaf_keeper_state : public actor_state<full_leaf_keeper> {
  public:
-  using pointer = full_leaf_keeper::stateful_pointer<leaf_keeper_state>;
   static constexpr const char* name = "leaf_keeper";
 
-  explicit leaf_keeper_state(pointer self) : self_(self), core_(0) {}
+  using actor_state::actor_state;
 
-  full_leaf_keeper::behavior_type start(leaf_keeper_needs needs) {
-    needs_ = std::move(needs);
-    core_ = leaf_core(needs_.random_seed);
-    jitter_.seed(static_cast<std::minstd_rand::result_type>(needs_.random_seed));
+  full_leaf_keeper::behavior_type start(leaf_keeper_settings settings) {
+    settings_ = std::move(settings);
+    jitter_.seed(static_cast<std::minstd_rand::result_type>(node_.random_seed()));
     dates_due_ = now() + date_check_interval;
-    if (needs_.own)
+    if (settings_.own)
       own_due_ = now();
     go_on();
-    access_changes_ = send_on_change<m::LeafTick>(needs_.access, self_);
+    access_changes_ = on_access_change(*self_, [this] { on_tick(); });
     return {
         // From the gateway.
         [this](const m::LeafQuery& query) { return on_query(query, {}); },
         [this](const m::CancelQuery& cancel) { on_cancel(cancel.ticket()); },
-        // From its own timer, and when permissions change.
-        [this](const m::LeafTick&) { on_tick(); },
         // From proxy_configs.
         [this](const m::IngressLeafQuery& query) {
           return on_query(query, {query.names().begin(), query.names().end()});
@@ -94,7 +87,7 @@ class leaf_keeper_state {
       return to_caf(valid.error());
     const auto& context = query.context();
     if (auto may =
-            authorize(needs_.access, context, resource::service, query.service(), access::write);
+            authorize(node_.access, context, resource::service, query.service(), access::write);
         !may)
       return to_caf(may.error());
     const auto id = ++last_id_;
@@ -104,10 +97,10 @@ class leaf_keeper_state {
     core_.ask(
         {.id = id,
          .service = query.service(),
-         .token = needs_.access ? context.token() : std::string(),
+         .token = node_.access ? context.token() : std::string(),
          .min_index = options.min_index(),
          .ticket = context.ticket(),
-         .deadline = now() + until_expiry(needs_.access, context,
+         .deadline = now() + until_expiry(node_.access, context,
                                           with_jitter(query_time(options.wait_ms()), jitter_)),
          .names = std::move(names)},
         now());
@@ -121,11 +114,10 @@ class leaf_keeper_state {
   }
 
   void on_tick() {
-    tick_.came(now());
     core_.reauthorize([this](const order& which) { return still_allowed(which); });
     if (dates_due_ <= now()) {
       dates_due_ = now() + date_check_interval;
-      if (const auto count = core_.check_dates(unix_now_ns(), now()); count > 0)
+      if (const auto count = core_.check_dates(node_.unix_now_ns(), now()); count > 0)
         log::warn(
             "connect.ca: replacing certificates that are not valid at this time; check the clocks "
             "of this agent and the servers: count={}",
@@ -140,7 +132,7 @@ class leaf_keeper_state {
       return {};
     m::RequestContext context;
     context.set_token(which.token);
-    return authorize(needs_.access, context, resource::service, which.service, access::write);
+    return authorize(node_.access, context, resource::service, which.service, access::write);
   }
 
   // What the core wants done.
@@ -154,12 +146,12 @@ class leaf_keeper_state {
     auto next = std::min(core_.next_deadline(), own_due_);
     if (!core_.is_empty())
       next = std::min(next, dates_due_);
-    if (needs_.keep || !core_.is_empty()) {
+    if (settings_.keep || !core_.is_empty()) {
       if (roots_.due() <= now())
         ask_for_roots();
       next = std::min(next, roots_.due());
     }
-    tick_.send_at(self_, next);
+    tick_.fire_by(next);
   }
 
   // Waits for the next one as long as the node lives.
@@ -189,7 +181,7 @@ class leaf_keeper_state {
 
   void have_signed(const order& wanted, const std::string& uri = {}) {
     auto made = wanted.service == this_node
-                    ? make_node_csr(*needs_.own, needs_.datacenter)
+                    ? make_node_csr(*settings_.own, node_.datacenter)
                     : messages::certificates::make_leaf_request({}, wanted.names, uri);
     if (!made)
       return refused(wanted, made.error());
@@ -199,7 +191,7 @@ class leaf_keeper_state {
     sign.mutable_context()->set_token(wanted.token);
     sign.set_service(wanted.service);
     sign.set_request(std::move(made->request));
-    self_->request(needs_.router, timeout_after_hold(sign_margin), std::move(sign))
+    self_->request(node_.waiting_router, node_.timeout_after_hold(sign_margin), std::move(sign))
         .then(
             [this, wanted, uri, key = std::move(made->key)](m::CaSigned& done) {
               // Consul's servers need the identity in the CSR.
@@ -225,9 +217,9 @@ class leaf_keeper_state {
   }
 
   void enroll(messages::certificates::leaf_request own) {
-    auto request = as_this_node(*needs_.own);
+    auto request = as_this_node(*settings_.own);
     request.set_request(std::move(own.request));
-    self_->request(needs_.router, timeout_after_hold(sign_margin), std::move(request))
+    self_->request(node_.waiting_router, node_.timeout_after_hold(sign_margin), std::move(request))
         .then(
             [this, key = std::move(own.key)](m::Enrolled& made) {
               m::LeafCertificate leaf;
@@ -237,7 +229,7 @@ class leaf_keeper_state {
               m::OwnCredentials credentials;
               credentials.set_certificate(key + made.certificate());
               credentials.mutable_authorities()->Swap(made.mutable_authorities());
-              needs_.keep(std::move(credentials));
+              settings_.keep(std::move(credentials));
               const auto valid = valid_for(leaf);
               core_.on_signed({this_node, {}}, std::move(leaf), made.root_id(), valid, now());
               go_on();
@@ -266,23 +258,23 @@ class leaf_keeper_state {
   void report_failed_renewal() const {
     m::OwnCredentials none;
     none.set_renewal_failed(true);
-    needs_.keep(std::move(none));
+    settings_.keep(std::move(none));
   }
 
   void ask_for_roots() {
     auto query = as_this_node<m::CaRootsQuery>();
     roots_.start(query);
-    self_->request(needs_.router, caf::infinite, std::move(query))
+    self_->request(node_.waiting_router, caf::infinite, std::move(query))
         .then(
             [this](const m::CaRoots& all) {
               roots_.on_response(position_of(all.meta()));
               core_.on_roots(all);
-              if (needs_.keep)
-                needs_.keep(authorities_of(all));
+              if (settings_.keep)
+                settings_.keep(authorities_of(all));
               go_on();
             },
             [this](const caf::error& why) {
-              if (needs_.own && !needs_.own->server() &&
+              if (settings_.own && !settings_.own->server() &&
                   from_caf(why).reason == m::error_reason::handshake_failed)
                 report_failed_renewal();  // the next renewal may be days away
               roots_.on_failure(from_caf(why), now());
@@ -290,28 +282,23 @@ class leaf_keeper_state {
             });
   }
 
-  std::chrono::steady_clock::time_point now() const { return self_->clock().now(); }
-
-  pointer self_;
-  leaf_keeper_needs needs_;
-  leaf_core core_;
+  leaf_keeper_settings settings_;
+  leaf_core core_{node_.random_seed()};
   std::map<std::uint64_t, promise> promises_;
   std::uint64_t last_id_ = 0;
   follower<> roots_{{.task = "Watching the CA roots"}};
   time_point own_due_ = time_point::max();
   time_point dates_due_;
-  failure_streak own_failures_;
+  failure_streak own_failures_{*node_.conditions};
   std::minstd_rand jitter_;
-  next_tick<m::LeafTick> tick_;
+  timer tick_{*self_, [this] { on_tick(); }};
   access_control::subscription access_changes_;
 };
 
 }  // namespace
 
-leaf_keeper_actor spawn_leaf_keeper(caf::actor_system& system, leaf_keeper_needs needs) {
-  return spawn_metered(system, [needs = std::move(needs)](leaf_keeper_state::pointer self) mutable {
-    return self->state.start(std::move(needs));
-  });
+leaf_keeper_actor start(const node_context& node, leaf_keeper_settings settings) {
+  return node.own(spawn_state<leaf_keeper_state>(node, std::move(settings)));
 }
 
 }  // namespace troupe::actors::leaves

@@ -116,18 +116,14 @@ void agent_actors::start_restorer() {
 }
 
 void agent_actors::start_leaves() {
-  actors::leaves::leaf_keeper_needs needs;
-  needs.router = rpc.own_routers.front();
-  needs.random_seed = actors::random_seed();
-  needs.access = security.access;
-  needs.datacenter = config.datacenter;
+  actors::leaves::leaf_keeper_settings settings;
   if (config.enrollment.wanted)
-    needs.own = enrollment_request(config);
+    settings.own = enrollment_request(config);
   if (config.enrollment.gives_certificates())
-    needs.keep = [to = keeper](actors::m::OwnCredentials credentials) {
+    settings.keep = [to = keeper](actors::m::OwnCredentials credentials) {
       caf::anon_send(to, std::move(credentials));
     };
-  leaves = host.own(actors::leaves::spawn_leaf_keeper(*host.system, std::move(needs)));
+  leaves = actors::leaves::start(host.context, std::move(settings));
 }
 
 // What this node tells of itself.
