@@ -9,8 +9,7 @@ namespace troupe::actors {
 using problem_monitor_actor =
     caf::typed_actor<caf::replies_to<m::LocalProblemsQuery>::with<m::ProblemList>,
                      caf::replies_to<m::ProblemsQuery>::with<m::ProblemList>,
-                     caf::replies_to<m::AgentProblemReport>::with<m::Problems>,
-                     caf::reacts_to<m::ProblemTick>>;
+                     caf::replies_to<m::AgentProblemReport>::with<m::Problems>>;
 
 template <>
 struct handler<answerer::problem_monitor> : std::type_identity<problem_monitor_actor> {};

@@ -7,8 +7,6 @@
 #include <utility>
 
 #include <caf/actor_clock.hpp>
-#include <caf/stateful_actor.hpp>
-#include <caf/typed_event_based_actor.hpp>
 
 #include "actors/problems/announcer.hpp"
 #include "actors/problems/check_reader.hpp"
@@ -16,10 +14,10 @@
 #include "actors/problems/problem_list.hpp"
 #include "actors/problems/quota_reader.hpp"
 #include "actors/problems/sync_reader.hpp"
+#include "actors/runtime/actor_state.hpp"
 #include "actors/runtime/errors.hpp"
 #include "actors/runtime/outside.hpp"
 #include "actors/runtime/protobuf_messages.hpp"
-#include "actors/runtime/spawn_metered.hpp"
 #include "storage/lmdb/checked_read.hpp"
 
 namespace troupe::actors::problems {
@@ -55,17 +53,17 @@ bool have_same_content(const problem_set& one, const problem_set& other) {
   return std::ranges::equal(one, other, {}, content, content);
 }
 
-class list_state {
+class list_state : public actor_state<problem_list_actor> {
  public:
-  using pointer = problem_list_actor::stateful_pointer<list_state>;
   static constexpr const char* name = "problem_list";
 
-  explicit list_state(pointer self) : self_(self) {}
+  using actor_state::actor_state;
 
-  problem_list_actor::behavior_type start(monitor_needs needs) {
-    needs_ = std::move(needs);
+  problem_list_actor::behavior_type start(monitor_settings settings) {
+    settings_ = std::move(settings);
     // All from the monitor.
     return {
+        [this](caf::update_atom) { refresh(); },
         [this](m::Problems& found) {
           if (found.has_replaced())
             return on_marks(found.replaced());
@@ -73,7 +71,6 @@ class list_state {
             is_changed_ = has_new_reports_ = true;
           monitored_ = std::move(found);
         },
-        [this](const m::ProblemTick&) { refresh(); },
         [this](const m::ProblemsQuery& query) { return on_query(query); },
     };
   }
@@ -92,15 +89,15 @@ class list_state {
 
   caf::result<m::ProblemList> on_query(const m::ProblemsQuery& query) {
     const auto who =
-        needs_.access ? needs_.access->find(query.context()) : m::result<caller_ptr>(nullptr);
+        node_.access ? node_.access->find(query.context()) : m::result<caller_ptr>(nullptr);
     if (!who)
       return to_caf(who.error());
     refresh();
     const bool may_read_prefixes = !quotas_.names_prefixes() || reads_all(*who, resource::key);
     auto list = may_read_prefixes && reads_everything(*who) ? whole_ : restricted_list(*who);
     list.mutable_sources(0)->set_checked_at(checked_at_.count());
-    if (needs_.datacenters) {
-      for (auto& each : needs_.datacenters())
+    if (settings_.datacenters) {
+      for (auto& each : settings_.datacenters())
         list.add_datacenters(std::move(each));
     }
     return list;
@@ -116,11 +113,11 @@ class list_state {
   }
 
   void refresh() {
-    const moment now{self_->clock().now(), unix_time(unix_now_ns())};
+    const moment now{self_->now(), unix_time(node_.unix_now_ns())};
     // Not counted toward the rest, or a burst of registrations would delay the list.
-    if (const auto txn = storage::read_transaction::open(*needs_.state)) {
+    if (const auto txn = storage::read_transaction::open(*node_.state)) {
       reader_.follow(*txn, now.wall);
-      is_changed_ |= quotas_.update(*txn, needs_.leads->space(), now.steady, now.wall);
+      is_changed_ |= quotas_.update(*txn, node_.leads->space(), now.steady, now.wall);
     }
     const auto began = thread_cpu_time();
     const bool may_read_state = now.steady >= rests_until_;
@@ -141,11 +138,11 @@ class list_state {
   }
 
   void read_checks(unix_time now) {
-    const auto read = storage::checked_read(*needs_.state, [&](const auto& txn) {
+    const auto read = storage::checked_read(*node_.state, [&](const auto& txn) {
       const auto version = check_reader::version(txn);
       if (version != version_ || now >= checks_.valid_until) {
         checks_ = reader_.read(txn, now);
-        needs_.marks->store(
+        settings_.marks->store(
             std::make_shared<const m::ReplacementMarks>(reader_.replaced().marks()));
         is_changed_ = true;
       }
@@ -161,11 +158,11 @@ class list_state {
   }
 
   void check_leader(moment now) {
-    const auto& raft = *needs_.leads;
+    const auto& raft = *node_.leads;
     problem_set found;
     if (!raft.leader_known())
       found = {unchecked(leader_sources, "They are not updated without a leader"),
-               no_leader(needs_)};
+               no_leader(node_, settings_)};
     else if (!version_ || !raft.is_complete() || raft.last_contact() > state_age_max)
       found = {unchecked("health", "This server's state is outdated")};
     is_current_ = found.empty();
@@ -176,7 +173,7 @@ class list_state {
 
   void check_syncs(moment now) {
     const auto locks =
-        storage::checked_read(*needs_.state, [](const auto& txn) { return read_sync_locks(txn); });
+        storage::checked_read(*node_.state, [](const auto& txn) { return read_sync_locks(txn); });
     if (!locks)  // read_checks() reports it
       return;
     const auto before = std::exchange(stalled_syncs_, syncs_.update(*locks, is_current_, now));
@@ -210,15 +207,14 @@ class list_state {
 
   m::ProblemSource source_for(const caller_ptr& who) const {
     m::ProblemSource source;
-    source.set_datacenter(needs_.datacenter);
+    source.set_datacenter(node_.datacenter);
     source.set_checked_at(checked_at_.count());
-    if (read_access_of(who)(resource::node, needs_.node))
-      source.set_node(needs_.node);
+    if (read_access_of(who)(resource::node, node_.name))
+      source.set_node(node_.name);
     return source;
   }
 
-  pointer self_;
-  monitor_needs needs_;
+  monitor_settings settings_;
   m::Problems monitored_;
   problem_sources own_;
   problem_set own_lasting_;
@@ -242,15 +238,15 @@ class list_state {
 
 }  // namespace
 
-m::Problem no_leader(const monitor_needs& needs) {
-  const auto wait = needs.bootstrap_wait->load();
+m::Problem no_leader(const node_context& node, const monitor_settings& settings) {
+  const auto wait = settings.bootstrap_wait->load();
   if (!wait)
-    return make_problem({"no_leader", critical, "This server sees no leader in " + needs.datacenter,
+    return make_problem({"no_leader", critical, "This server sees no leader in " + node.datacenter,
                          "The other servers have failed, are partitioned from it, or cannot vote"});
-  const auto title = wait->has_cluster ? "A new server of " + needs.datacenter + " is waiting: "
-                                       : "The cluster of " + needs.datacenter + " has not formed: ";
+  const auto title = wait->has_cluster ? "A new server of " + node.datacenter + " is waiting: "
+                                       : "The cluster of " + node.datacenter + " has not formed: ";
   // With ACLs, this server has no token yet that could permit reading node names.
-  const bool hides_names = needs.access && !wait->servers.empty();
+  const bool hides_names = node.access && !wait->servers.empty();
   return make_problem({.kind = "no_leader",
                        .severity = critical,
                        .title = title + wait->reason,
@@ -268,11 +264,8 @@ may_read read_access_of(caller_ptr who) {
   };
 }
 
-problem_list_actor spawn_problem_list(caf::actor_system& system, monitor_needs needs) {
-  return spawn_metered<caf::detached>(system,
-                                      [needs = std::move(needs)](list_state::pointer self) mutable {
-                                        return self->state.start(std::move(needs));
-                                      });
+problem_list_actor spawn_problem_list(const node_context& node, monitor_settings settings) {
+  return spawn_state<list_state, caf::detached>(node, std::move(settings));
 }
 
 }  // namespace troupe::actors::problems

@@ -10,15 +10,15 @@ namespace troupe::actors::problems {
 inline constexpr auto leader_sources = "health, agents, replication and peerings";
 
 // For a server.
-m::Problem no_leader(const monitor_needs& needs);
+m::Problem no_leader(const node_context& node, const monitor_settings& settings);
 m::Problem hidden_problems();
 // Null reads everything.
 may_read read_access_of(caller_ptr who);
 
 using problem_list_actor =
-    caf::typed_actor<caf::reacts_to<m::Problems>, caf::reacts_to<m::ProblemTick>,
+    caf::typed_actor<caf::reacts_to<m::Problems>, caf::reacts_to<caf::update_atom>,
                      caf::replies_to<m::ProblemsQuery>::with<m::ProblemList>>;
 
-problem_list_actor spawn_problem_list(caf::actor_system& system, monitor_needs needs);
+problem_list_actor spawn_problem_list(const node_context& node, monitor_settings settings);
 
 }  // namespace troupe::actors::problems

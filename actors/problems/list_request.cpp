@@ -35,17 +35,18 @@ std::optional<m::Problem> public_cause(const m::Problem& hidden) {
 
 class list_request : public std::enable_shared_from_this<list_request> {
  public:
-  list_request(problem_monitor_actor::base& self, const monitor_needs& needs,
+  list_request(actor_of<problem_monitor_actor>& self, const monitor_settings& settings,
                m::ProblemsQuery query, own_view own)
       : self_(self),
-        needs_(needs),
+        node_(self.own_node()),
+        settings_(settings),
         query_(std::move(query)),
         own_(std::move(own)),
         response_(self.make_response_promise<m::ProblemList>()) {}
 
   caf::result<m::ProblemList> start() {
     const auto& asked = query_.context().datacenter();
-    fetch(asked.empty() || wants_all() ? needs_.datacenter : asked);
+    fetch(asked.empty() || wants_all() ? node_.datacenter : asked);
     return response_;
   }
 
@@ -56,9 +57,9 @@ class list_request : public std::enable_shared_from_this<list_request> {
     auto query = query_;
     query.mutable_context()->set_datacenter(datacenter);
     ++missing_;
-    ask<m::ProblemList>(self_, needs_.router, std::move(query),
+    ask<m::ProblemList>(self_, caf::actor_cast<caf::actor>(node_.router), std::move(query),
                         [request = shared_from_this(), datacenter](const auto& found) {
-                          if (!found && datacenter == request->needs_.datacenter &&
+                          if (!found && datacenter == request->node_.datacenter &&
                               found.error().reason == m::error_reason::servers_not_upgraded)
                             request->probe_servers(found.error());
                           else
@@ -68,12 +69,12 @@ class list_request : public std::enable_shared_from_this<list_request> {
 
   // The link refuses without a round trip, so that says nothing about the servers or the token.
   void probe_servers(const m::failure& refusal) {
-    ask<m::RaftStatus>(self_, needs_.router, m::RaftStatusQuery{},
+    ask<m::RaftStatus>(self_, caf::actor_cast<caf::actor>(node_.router), m::RaftStatusQuery{},
                        [this, alive = shared_from_this(), refusal](const auto& raft) {
                          lacks_leader_ = raft && raft->leader_address().empty();
-                         if (raft && needs_.access && !needs_.access->find(query_.context()))
+                         if (raft && node_.access && !node_.access->find(query_.context()))
                            return resolve_caller(refusal);
-                         on_result(needs_.datacenter, raft ? refusal : raft.error());
+                         on_result(node_.datacenter, raft ? refusal : raft.error());
                        });
   }
 
@@ -81,14 +82,14 @@ class list_request : public std::enable_shared_from_this<list_request> {
     m::AclRightsQuery query;
     query.mutable_context()->set_token(query_.context().token());
     query.mutable_options()->set_consistency(lacks_leader_ ? m::STALE : m::LEADER);
-    ask<m::AclRights>(self_, needs_.router, std::move(query),
+    ask<m::AclRights>(self_, caf::actor_cast<caf::actor>(node_.router), std::move(query),
                       [this, alive = shared_from_this(), refusal](const auto& rights) {
                         if (!rights)
-                          return on_result(needs_.datacenter, rights.error());
+                          return on_result(node_.datacenter, rights.error());
                         if (!rights->known() && rights->bootstrapped())
-                          return on_result(needs_.datacenter, unknown_token(true));
-                        caller_ = caller_with(*rights, needs_.access->default_allow());
-                        on_result(needs_.datacenter, refusal);
+                          return on_result(node_.datacenter, unknown_token(true));
+                        caller_ = caller_with(*rights, node_.access->default_allow());
+                        on_result(node_.datacenter, refusal);
                       });
   }
 
@@ -100,7 +101,7 @@ class list_request : public std::enable_shared_from_this<list_request> {
       return;
     }
     merge_list(found ? *found : without_servers(datacenter, found.error()), list_);
-    if (found && datacenter == needs_.datacenter)
+    if (found && datacenter == node_.datacenter)
       add_unreported();
     if (found && is_first && wants_all()) {
       for (const auto& other : found->datacenters()) {
@@ -116,7 +117,7 @@ class list_request : public std::enable_shared_from_this<list_request> {
     if (caller_)
       return read_access_of(caller_);
     const auto who =
-        needs_.access ? needs_.access->find(query_.context()) : m::result<caller_ptr>(nullptr);
+        node_.access ? node_.access->find(query_.context()) : m::result<caller_ptr>(nullptr);
     return who ? read_access_of(*who) : may_read([](auto, auto) { return false; });
   }
 
@@ -158,12 +159,12 @@ class list_request : public std::enable_shared_from_this<list_request> {
   m::ProblemList without_servers(const std::string& datacenter, const m::failure& why) const {
     m::ProblemSource source;
     source.set_datacenter(datacenter);
-    source.set_checked_at(unix_now_ns());
+    source.set_checked_at(node_.unix_now_ns());
     const bool is_unsupported = why.reason == m::error_reason::servers_not_upgraded;
     const auto reason = why.code == m::errc::unknown_request && !is_unsupported
                             ? "Its servers predate 0.12.0"
                             : m::text_of(why);
-    if (datacenter != needs_.datacenter) {
+    if (datacenter != node_.datacenter) {
       auto notice = unchecked("datacenter " + datacenter, reason);
       if (why.code == m::errc::no_path)
         notice.set_next_step("Compare its name with `troupe catalog datacenters`.");
@@ -173,8 +174,8 @@ class list_request : public std::enable_shared_from_this<list_request> {
     }
 
     const auto may = caller_access();
-    if (may(resource::node, needs_.node))
-      source.set_node(needs_.node);
+    if (may(resource::node, node_.name))
+      source.set_node(node_.name);
     problem_set found;
     for (const auto& each : own_.problems) {
       if (is_visible(each, may))
@@ -193,14 +194,14 @@ class list_request : public std::enable_shared_from_this<list_request> {
     }
     const bool has_responded =
         is_conclusive(why) || why.code == m::errc::forbidden || why.code == m::errc::overloaded;
-    if (needs_.leads != nullptr && !needs_.leads->leader_known())
-      found.push_back(no_leader(needs_));
+    if (node_.leads != nullptr && !node_.leads->leader_known())
+      found.push_back(no_leader(node_, settings_));
     else if (lacks_leader_)
       found.push_back(make_problem({.kind = "no_leader",
                                     .severity = critical,
                                     .title = "This agent's server sees no leader in " + datacenter,
                                     .remedy = "consul_quorum"}));
-    else if (needs_.leads == nullptr && !has_responded)
+    else if (node_.leads == nullptr && !has_responded)
       found.push_back(
           make_problem({.kind = "servers_unreachable",
                         .severity = critical,
@@ -212,8 +213,9 @@ class list_request : public std::enable_shared_from_this<list_request> {
     return make_list(root_causes(std::move(found)), source);
   }
 
-  problem_monitor_actor::base& self_;
-  const monitor_needs& needs_;
+  actor_of<problem_monitor_actor>& self_;
+  const node_context& node_;
+  const monitor_settings& settings_;
   m::ProblemsQuery query_;
   own_view own_;
   caf::typed_response_promise<m::ProblemList> response_;
@@ -226,10 +228,10 @@ class list_request : public std::enable_shared_from_this<list_request> {
 
 }  // namespace
 
-caf::result<m::ProblemList> fetch_list(problem_monitor_actor::base& self,
-                                       const monitor_needs& needs, m::ProblemsQuery query,
+caf::result<m::ProblemList> fetch_list(actor_of<problem_monitor_actor>& self,
+                                       const monitor_settings& settings, m::ProblemsQuery query,
                                        own_view own) {
-  return std::make_shared<list_request>(self, needs, std::move(query), std::move(own))->start();
+  return std::make_shared<list_request>(self, settings, std::move(query), std::move(own))->start();
 }
 
 }  // namespace troupe::actors::problems

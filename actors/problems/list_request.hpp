@@ -4,9 +4,8 @@
 #include <chrono>
 #include <utility>
 
-#include <caf/typed_event_based_actor.hpp>
-
 #include "actors/problems/monitor_actor.hpp"
+#include "actors/runtime/actor_base.hpp"
 #include "actors/runtime/errors.hpp"
 #include "actors/runtime/protobuf_messages.hpp"
 
@@ -16,7 +15,8 @@ inline constexpr std::chrono::milliseconds request_timeout{4000};
 
 // Calls `then` once, with an m::result<Response>.
 template <class Response, class Request, class Then>
-void ask(problem_monitor_actor::base& self, const caf::actor& whom, Request request, Then then) {
+void ask(actor_of<problem_monitor_actor>& self, const caf::actor& whom, Request request,
+         Then then) {
   if constexpr (requires { request.context(); })  // less, so that the router's reason arrives
     request.mutable_context()->set_patience_ms((request_timeout - 500ms).count());
   self.request(whom, request_timeout, std::move(request))
@@ -37,9 +37,9 @@ struct own_view {
   bool knows_live_server = true;  // in gossip
 };
 
-// Fails only if the token is refused. `needs` lives as long as `self` handles responses.
-caf::result<m::ProblemList> fetch_list(problem_monitor_actor::base& self,
-                                       const monitor_needs& needs, m::ProblemsQuery query,
+// Fails only if the token is refused. `settings` lives as long as `self` handles responses.
+caf::result<m::ProblemList> fetch_list(actor_of<problem_monitor_actor>& self,
+                                       const monitor_settings& settings, m::ProblemsQuery query,
                                        own_view own);
 
 }  // namespace troupe::actors::problems

@@ -7,11 +7,11 @@
 
 #include <caf/actor_clock.hpp>
 #include <caf/actor_registry.hpp>
-#include <caf/stateful_actor.hpp>
-#include <caf/typed_event_based_actor.hpp>
 #include <fmt/format.h>
 
+#include "actors/authorization/authorize.hpp"
 #include "actors/authorization/own_request.hpp"
+#include "actors/cluster_view/leadership.hpp"
 #include "actors/gossip_member/interface.hpp"
 #include "actors/problems/agent_reports.hpp"
 #include "actors/problems/announcer.hpp"
@@ -22,8 +22,8 @@
 #include "actors/problems/replacement_reader.hpp"
 #include "actors/problems/restore_reader.hpp"
 #include "actors/rpc/knowledge.hpp"
+#include "actors/runtime/actor_state.hpp"
 #include "actors/runtime/outside.hpp"
-#include "actors/runtime/spawn_metered.hpp"
 #include "messages/failure_text.hpp"
 
 namespace troupe::actors::problems {
@@ -31,31 +31,32 @@ namespace troupe::actors::problems {
 namespace {
 
 constexpr auto tick_interval = 1s;
+constexpr auto tick_tolerance = 100ms;  // a tick that ran late must not cost its polls the next one
 constexpr auto poll_interval = 2s;
 constexpr auto clock_skew_max = 1min;
 constexpr auto slow_poll_interval = 3s;
 constexpr auto interval_per_edge = 20ms;          // bounds the share of a core in a large mesh
 constexpr auto interval_per_agent_problem = 5ms;  // likewise: each response to a server has all
 
-class monitor_state {
+class monitor_state : public actor_state<problem_monitor_actor> {
  public:
-  using pointer = problem_monitor_actor::stateful_pointer<monitor_state>;
   static constexpr const char* name = "problem_monitor";
 
-  explicit monitor_state(pointer self) : self_(self) {}
+  using actor_state::actor_state;
 
-  problem_monitor_actor::behavior_type start(monitor_needs needs) {
-    needs_ = std::move(needs);
+  problem_monitor_actor::behavior_type start(monitor_settings settings) {
+    settings_ = std::move(settings);
     if (is_server()) {
-      list_ = spawn_problem_list(self_->system(), needs_);
+      list_ = spawn_problem_list(node_, settings_);
       self_->link_to(list_);
-      merge_marks(*needs_.marks->load());
+      merge_marks(*settings_.marks->load());
     }
     on_tick();
+    self_->every(tick_interval, [this] { on_tick(); });
     return {
         // From the HTTP API.
         [this](const m::LocalProblemsQuery& local) {
-          return fetch_list(*self_, needs_, local.query(), agent_view());
+          return fetch_list(*self_, settings_, local.query(), agent_view());
         },
         // From the routers.
         [this](m::ProblemsQuery& query) {
@@ -63,20 +64,17 @@ class monitor_state {
           return self_->delegate(list_, std::move(query));
         },
         [this](const m::AgentProblemReport& report) { return on_report(report); },
-        // From its own timer.
-        [this](const m::ProblemTick&) { on_tick(); },
     };
   }
 
  private:
-  bool is_server() const { return needs_.leads != nullptr; }
-  moment now() const { return {self_->clock().now(), unix_time(unix_now_ns())}; }
+  bool is_server() const { return node_.leads != nullptr; }
+  moment now() const { return {self_->now(), unix_time(node_.unix_now_ns())}; }
 
   void on_tick() {
-    self_->delayed_send(self_, tick_interval, m::ProblemTick{});
-    if (needs_.state != nullptr)
-      restore_notice_ = hold_conditions(restore_conditions(*needs_.state, needs_.leads->history(),
-                                                           needs_.datacenter, now().wall));
+    if (node_.state != nullptr)
+      restore_notice_ = node_.conditions->hold(
+          restore_conditions(*node_.state, node_.leads->history(), node_.datacenter, now().wall));
     read_conditions();
     send_report();
     if (!is_server() && unreported_since_)
@@ -87,21 +85,22 @@ class monitor_state {
     poll_cluster();
     poll_datacenters();
     publish();
-    self_->send(list_, m::ProblemTick{});
+    self_->send(list_, caf::update_atom::value);
   }
 
   // One request at a time for each source, so that a slow one delays no other. True: it is the
   // source's first.
-  template <class Response, class Request, class Then>
-  bool poll(const std::string& source, std::chrono::milliseconds interval, const caf::actor& whom,
+  template <class Response, class Receiver, class Request, class Then>
+  bool poll(const std::string& source, std::chrono::milliseconds interval, const Receiver& whom,
             Request request, Then then) {
     const auto [due, is_first] = due_.try_emplace(source);
     const auto began = now().steady;
     if (began < due->second)
       return false;
     due->second = steady_time::max();
-    ask<Response>(*self_, whom, std::move(request),
-                  [this, source, then, next = began + interval](const m::result<Response>& found) {
+    ask<Response>(*self_, caf::actor_cast<caf::actor>(whom), std::move(request),
+                  [this, source, then,
+                   next = began + interval - tick_tolerance](const m::result<Response>& found) {
                     due_[source] = next;
                     then(found);
                     has_news_ = true;
@@ -110,7 +109,7 @@ class monitor_state {
   }
 
   void read_conditions() {
-    own_.set("conditions", condition_problems(current_conditions(), needs_.node), now());
+    own_.set("conditions", condition_problems(node_.conditions->current(), node_.name), now());
     lasting_ = own_.lasting(now().steady);
     auto certain = lasting_;
     std::erase_if(certain, [](const auto& each) { return each.kind() == "service_lost"; });
@@ -123,8 +122,8 @@ class monitor_state {
   void compare_clocks(unix_time sent, unix_time leader) {
     const bool is_ahead = sent - leader > clock_skew_max;
     if (leader == 0s || (!is_ahead && leader - now().wall <= clock_skew_max))
-      return clear_condition("clock_skew");
-    raise_condition(
+      return node_.conditions->clear("clock_skew");
+    node_.conditions->raise(
         {.kind = "clock_skew",
          .title = fmt::format(
              "The clock of {{node}} is {} min {} the leader's",
@@ -137,25 +136,25 @@ class monitor_state {
   void hold_idle_features(const m::result<m::Problems>& response) {
     std::vector<condition> idle;
     if (!response && response.error().reason == m::error_reason::servers_not_upgraded) {
-      for (const auto& each : needs_.server_features())
+      for (const auto& each : settings_.server_features())
         idle.push_back({.kind = "task",
                         .subject = each,
                         .title = each + " has no effect on {node}",
                         .cause = "The servers run Consul",
                         .remedy = "needs_servers"});
     }
-    idle_features_ = hold_conditions(std::move(idle));
+    idle_features_ = node_.conditions->hold(std::move(idle));
   }
 
   void send_report() {
     const std::string source = "the agents";
-    auto report = make_report(needs_.node, lasting_);
+    auto report = make_report(node_.name, lasting_);
     auto content = report.SerializeAsString();
-    const auto interval = report_interval(needs_.pool_members());
+    const auto interval = report_interval(node_.pool_members());
     if (!is_server() && content == reported_ && now().steady < reported_at_ + interval)
       return;
     if (is_server())
-      *report.mutable_replaced() = marks_ahead(*needs_.marks->load(), leader_marks_);
+      *report.mutable_replaced() = marks_ahead(*settings_.marks->load(), leader_marks_);
     const auto then = [this, source, content,
                        sent = now().wall](const m::result<m::Problems>& all) {
       is_reported_ = all.has_value();
@@ -172,16 +171,16 @@ class monitor_state {
       compare_clocks(sent, unix_time(all->now()));
       if (all->has_replaced())
         leader_marks_ = all->replaced();
-      if (is_server() && leader_marks_.version() != needs_.marks->load()->version())
+      if (is_server() && leader_marks_.version() != settings_.marks->load()->version())
         merge_marks(leader_marks_);
       agents_.assign(all->problems().begin(), all->problems().end());
-      std::erase_if(agents_, [&](const auto& each) { return each.node() == needs_.node; });
+      std::erase_if(agents_, [&](const auto& each) { return each.node() == node_.name; });
       cluster_.set(source, agents_, now());
     };
     // A fault that all agents have must not flood the leader.
     const auto server_interval = std::max<std::chrono::milliseconds>(
         tick_interval, std::ssize(agents_) * interval_per_agent_problem);
-    poll<m::Problems>(source, is_server() ? server_interval : interval / 10, needs_.router,
+    poll<m::Problems>(source, is_server() ? server_interval : interval / 10, node_.router,
                       as_this_node(std::move(report)), then);
   }
 
@@ -196,24 +195,24 @@ class monitor_state {
   caf::result<m::Problems> on_report(const m::AgentProblemReport& report) {
     follow_leadership();
     if (!reports_) {
-      const auto leader = needs_.leads->leader();
+      const auto leader = node_.leads->leader();
       return to_caf({m::errc::not_leader, leader ? *leader : ""});
     }
     reports_->receive(report, now().steady);
     m::Problems all;
-    all.set_now(unix_now_ns());
-    if (own_work(report.context(), needs_.datacenter)) {
+    all.set_now(node_.unix_now_ns());
+    if (own_work(report.context(), node_.datacenter)) {
       for (auto& each : reports_->all())
         *all.add_problems() = std::move(each);
       merge_marks(report.replaced());
-      if (const auto own = needs_.marks->load(); own->version() != report.replaced().version())
+      if (const auto own = settings_.marks->load(); own->version() != report.replaced().version())
         *all.mutable_replaced() = *own;
     }
     return all;
   }
 
   void follow_leadership() {
-    if (!needs_.leads->leads())
+    if (!node_.leads->leads())
       reports_.reset();
     else if (!reports_)
       reports_.emplace(agents_, now().steady);
@@ -234,16 +233,16 @@ class monitor_state {
       else
         fail(source, m::text_of(found.error()));
     };
-    if (poll<Response>(source, interval, needs_.router, as_this_node(std::move(request)), then))
+    if (poll<Response>(source, interval, node_.router, as_this_node(std::move(request)), then))
       fail(source, "No response yet");
   }
 
   void poll_cluster() {
     check<m::DatacenterStatus>(
         "the servers", poll_interval, m::DatacenterStatusQuery{}, [this](const auto& status) {
-          return server_problems(status, needs_.node, needs_.expected_voters,
-                                 departed_servers_.unreplaced(status, needs_.expected_voters),
-                                 needs_.has_lost_voters && needs_.has_lost_voters());
+          return server_problems(status, node_.name, settings_.expected_voters,
+                                 departed_servers_.unreplaced(status, settings_.expected_voters),
+                                 settings_.has_lost_voters && settings_.has_lost_voters());
         });
     check<m::RaftStatus>("the upgrade", poll_interval, m::RaftStatusQuery{},
                          feature_level_problems);
@@ -251,20 +250,20 @@ class monitor_state {
                              autopilot_problems);
     check<m::ReplicationStatus>("replication", poll_interval, m::ReplicationStatusQuery{},
                                 replication_problems);
-    if (needs_.has_peering)
+    if (settings_.has_peering)
       check<m::PeeringList>(
           "peerings", slow_poll_interval, m::PeeringsQuery{},
           [this](const auto& list) { return peering_problems(list, now().wall); });
     m::CaRootsQuery roots;
     roots.mutable_options()->set_consistency(m::STALE);
-    if (needs_.has_mesh)
+    if (settings_.has_mesh)
       check<m::CaRoots>("the mesh CA", poll_interval, std::move(roots), [this](const auto& found) {
         // The first leader creates the CA.
-        if (found.roots().empty() && !needs_.leads->leader_known())
+        if (found.roots().empty() && !node_.leads->leader_known())
           return problem_set();
         return ca_problems(found, now().wall);
       });
-    if (needs_.has_mesh)
+    if (settings_.has_mesh)
       check<m::Traffic>("traffic", slow_poll_interval + traffic_edges_ * interval_per_edge,
                         m::TrafficQuery{}, [this](const auto& found) {
                           traffic_edges_ = found.edges_size();
@@ -274,13 +273,13 @@ class monitor_state {
   }
 
   void poll_members() {
-    poll<m::Members>("servers", report_interval(0) / 4, needs_.pool, pool_servers_query{},
+    poll<m::Members>("servers", report_interval(0) / 4, node_.pool, pool_servers_query{},
                      [this](const auto& servers) {
                        if (servers)
                          on_servers(*servers);
                      });
     if (reports_)
-      poll<m::Members>("members", report_interval(needs_.pool_members()) / 4, needs_.pool,
+      poll<m::Members>("members", report_interval(node_.pool_members()) / 4, node_.pool,
                        as_this_node<m::MembersQuery>(), [this](const auto& members) {
                          if (members && reports_)
                            reports_->review(*members, now().steady);
@@ -300,10 +299,10 @@ class monitor_state {
   }
 
   void poll_datacenters() {
-    if (!needs_.datacenters)
+    if (!settings_.datacenters)
       return;
-    const auto before = std::exchange(datacenters_, needs_.datacenters());
-    std::erase(datacenters_, needs_.datacenter);
+    const auto before = std::exchange(datacenters_, settings_.datacenters());
+    std::erase(datacenters_, node_.datacenter);
     for (const auto& other : before) {
       if (std::ranges::count(datacenters_, other) == 0)
         cluster_.remove("datacenter " + other);
@@ -316,7 +315,7 @@ class monitor_state {
         if (std::ranges::count(datacenters_, other) > 0)
           cluster_.set(source, datacenter_problems(other, status), now());
       };
-      if (poll<m::RaftStatus>(source, slow_poll_interval, needs_.router, std::move(probe), then))
+      if (poll<m::RaftStatus>(source, slow_poll_interval, node_.router, std::move(probe), then))
         cluster_.fail(source, unchecked(source, "No response yet"), now());
     }
   }
@@ -342,8 +341,7 @@ class monitor_state {
             .knows_live_server = knows_live_server_};
   }
 
-  pointer self_;
-  monitor_needs needs_;
+  monitor_settings settings_;
   problem_list_actor list_;                 // of a server
   std::map<std::string, steady_time> due_;  // by source; max(): a request is under way
   m::ReplacementMarks leader_marks_;
@@ -370,10 +368,9 @@ class monitor_state {
 
 }  // namespace
 
-problem_monitor_actor spawn_problem_monitor(caf::actor_system& system, monitor_needs needs) {
-  return spawn_metered(system, [needs = std::move(needs)](monitor_state::pointer self) mutable {
-    return self->state.start(std::move(needs));
-  });
+problem_monitor_actor start(const node_context& node, monitor_settings settings) {
+  return node.serve<answerer::problem_monitor>(
+      spawn_state<monitor_state>(node, std::move(settings)));
 }
 
 }  // namespace troupe::actors::problems

@@ -9,29 +9,19 @@
 
 #include <caf/actor.hpp>
 
-#include "actors/authorization/authorize.hpp"
 #include "actors/cluster_view/bootstrap_wait.hpp"
-#include "actors/cluster_view/leadership.hpp"
 #include "actors/problems/agent_rules.hpp"
 #include "actors/problems/interface.hpp"
 #include "actors/runtime/latest.hpp"
+#include "actors/runtime/node_context.hpp"
 
 namespace troupe::actors::problems {
 
-struct monitor_needs {
-  std::string datacenter;
-  std::string node;
-  access_rules access;
-  caf::actor router;
-  caf::actor pool;  // the LAN's gossip_member
-
-  std::function<std::size_t()> pool_members;
+struct monitor_settings {
   // The settings in effect that do nothing under Consul's servers.
   std::function<std::vector<std::string>()> server_features;
 
-  // Of a server. Both outlive the actor.
-  const storage::environment* state = nullptr;
-  const leadership* leads = nullptr;
+  // Of a server.
   std::shared_ptr<const latest<actors::bootstrap_wait>> bootstrap_wait = {};
   // It holds the stored ones at first. The list actor then keeps it current.
   std::shared_ptr<latest<m::ReplacementMarks>> marks = {};
@@ -42,6 +32,6 @@ struct monitor_needs {
   bool has_peering = false;
 };
 
-problem_monitor_actor spawn_problem_monitor(caf::actor_system& system, monitor_needs needs);
+problem_monitor_actor start(const node_context& node, monitor_settings settings);
 
 }  // namespace troupe::actors::problems

@@ -45,7 +45,7 @@ void agent_actors::start_problem_monitor() {
                         state = config.server ? &data.storage.machine->state() : nullptr,
                         data_dir =
                             data.temporary ? std::filesystem::path() : data.directory->path(),
-                        damaged = data.directory->damaged(),
+                        damaged = data.directory->damaged(), conditions = host.context.conditions,
                         held = std::make_shared<actors::held_conditions>()] {
     *lost_voters = storage::check_lost_voters(directory, identity);
     auto found = host_conditions(node, data_dir, damaged);
@@ -56,7 +56,7 @@ void agent_actors::start_problem_monitor() {
     if (state != nullptr)
       std::ranges::move(actors::join_token_conditions(*state, actors::unix_now_ns()),
                         std::back_inserter(found));
-    *held = actors::hold_conditions(std::move(found));
+    *held = conditions->hold(std::move(found));
   };
   examine();
   auto& home = *host.threads.front();
@@ -70,27 +70,17 @@ void agent_actors::start_problem_monitor() {
       names.emplace_back("external_checks");
     return names;
   };
-  const auto monitor = host.own(actors::problems::spawn_problem_monitor(
-      *host.system,
-      {.datacenter = config.datacenter,
-       .node = config.node_name,
-       .access = security.access,
-       .router = caf::actor_cast<caf::actor>(rpc.routers.front()),
-       .pool = caf::actor_cast<caf::actor>(members.gossip->lan()),
+  const auto monitor = actors::problems::start(
+      host.context,
+      {.server_features = server_features,
 
-       .pool_members = members.counter(),
-       .server_features = server_features,
-
-       .state = config.server ? &data.storage.machine->state() : nullptr,
-       .leads = config.server ? &view.leads : nullptr,
        .bootstrap_wait = view.bootstrap_wait,
        .marks = config.server ? persisted_marks(home, data.directory->path(), view.leads) : nullptr,
        .datacenters = rpc.other_servers().expected_datacenters,
        .expected_voters = static_cast<std::uint32_t>(config.bootstrap_expect),
        .has_lost_voters = [lost_voters] { return lost_voters->load(); },
        .has_mesh = config.connect.enabled,
-       .has_peering = server.peering_claim != nullptr}));
-  host.add_handler<actors::answerer::problem_monitor>(monitor);
+       .has_peering = server.peering_claim != nullptr});
   problem_monitor = caf::actor_cast<caf::actor>(monitor);
 }
 
