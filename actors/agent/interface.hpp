@@ -42,9 +42,7 @@ using agent_self_actor =
     caf::typed_actor<caf::replies_to<m::AgentSelfQuery>::with<m::AgentSelf>,
                      caf::replies_to<m::MembersQuery>::with<m::Members>,
                      caf::replies_to<m::AgentMetricsQuery>::with<m::AgentMetrics>,
-                     caf::replies_to<m::AgentHostQuery>::with<m::AgentHost>,
-                     // INTERNAL: an interval of the metrics is over.
-                     caf::reacts_to<m::MetricsTick>>;
+                     caf::replies_to<m::AgentHostQuery>::with<m::AgentHost>>;
 
 // Turns HTTP requests of its io_thread's connections into messages and answers into responses.
 using gateway_actor = caf::typed_actor<

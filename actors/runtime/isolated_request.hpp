@@ -29,11 +29,11 @@ bool isolate_request(caf::scheduled_actor& self, fault_area area, std::string_vi
 
 // A behavior's handler for a function of the actor's state that only reads.
 template <class Self, class State, class Result, class Query>
-auto isolated(Self* self, Result (State::*read)(const Query&)) {
-  return [self, read](const Query& query) -> Result {
+auto isolated(Self* self, State* state, Result (State::*read)(const Query&)) {
+  return [self, state, read](const Query& query) -> Result {
     std::optional<Result> response;
     if (!isolate_request(*self, fault_area::read, Query::descriptor()->name(),
-                         [&] { response.emplace((self->state.*read)(query)); }))
+                         [&] { response.emplace((state->*read)(query)); }))
       return caf::response_promise();  // answered
 
     return *std::move(response);

@@ -8,10 +8,6 @@
 #include <utility>
 #include <vector>
 
-#include <caf/event_based_actor.hpp>
-#include <caf/stateful_actor.hpp>
-#include <caf/typed_event_based_actor.hpp>
-
 #include "actors/authorization/authorize.hpp"
 #include "actors/authorization/own_request.hpp"
 #include "actors/catalog/requests.hpp"
@@ -19,10 +15,10 @@
 #include "actors/mesh/ca/requests.hpp"
 #include "actors/rpc/filter_deadline.hpp"
 #include "actors/rpc/patience.hpp"
+#include "actors/runtime/actor_state.hpp"
 #include "actors/runtime/errors.hpp"
-#include "actors/runtime/exceptions.hpp"
 #include "actors/runtime/isolated_request.hpp"
-#include "actors/runtime/spawn_metered.hpp"
+#include "actors/runtime/outside.hpp"
 #include "actors/telemetry/host_facts.hpp"
 #include "actors/telemetry/host_gauges.hpp"
 #include "actors/telemetry/metrics_intervals.hpp"
@@ -32,6 +28,7 @@
 #include "messages/cluster/cluster_id.hpp"
 #include "messages/cluster/feature_level.hpp"
 #include "messages/filter/expression.hpp"
+#include "storage/lmdb/environment.hpp"
 #include "storage/state_size.hpp"
 
 namespace troupe::actors {
@@ -80,49 +77,50 @@ auto pool_stats_as(const char* section) {
 }
 
 // An actor of its own: what the pool tells is no question about this node.
-caf::behavior count_members(caf::event_based_actor* self, const gossip_member_actor& pool,
-                            const std::shared_ptr<member_gauges>& gauges) {
-  exceptions_are_fatal(*self);
-  self->send(pool, m::SubscribeToMembers{});
-  return {[gauges](const m::MemberEvent& event) { gauges->take(event); }};
-}
+struct member_counter : actor_state<caf::actor> {
+  static constexpr const char* name = "member_counter";
+  using actor_state::actor_state;
 
-class agent_self_state {
+  caf::behavior start(const std::shared_ptr<member_gauges>& gauges) {
+    self_->send(node_.pool, m::SubscribeToMembers{});
+    return {[gauges](const m::MemberEvent& event) { gauges->take(event); }};
+  }
+};
+
+class agent_self_state : public actor_state<agent_self_actor> {
  public:
-  using pointer = agent_self_actor::stateful_pointer<agent_self_state>;
   static constexpr const char* name = "agent_self";
 
-  explicit agent_self_state(pointer self) : self_(self) {}
+  using actor_state::actor_state;
 
-  agent_self_actor::behavior_type start(agent_self_needs needs) {
-    needs_ = std::move(needs);
+  agent_self_actor::behavior_type start(agent_self_settings settings) {
+    settings_ = std::move(settings);
     start_metrics();
     return {
         // From the gateway.
-        isolated(self_, &agent_self_state::on_self),
-        isolated(self_, &agent_self_state::on_members),
-        isolated(self_, &agent_self_state::on_metrics),
-        isolated(self_, &agent_self_state::on_host),
-        // From itself.
-        [this](const m::MetricsTick&) { on_metrics_tick(); },
+        isolated(self_, this, &agent_self_state::on_self),
+        isolated(self_, this, &agent_self_state::on_members),
+        isolated(self_, this, &agent_self_state::on_metrics),
+        isolated(self_, this, &agent_self_state::on_host),
     };
   }
 
  private:
   caf::result<m::AgentSelf> on_self(const m::AgentSelfQuery& query) {
-    if (auto allowed = authorize(needs_.access, query.context(), resource::agent,
-                                 needs_.facts.member().name(), access::read);
+    if (auto allowed = authorize(node_.access, query.context(), resource::agent,
+                                 settings_.facts.member().name(), access::read);
         !allowed)
       return to_caf(allowed.error());
-    const auto reloaded = needs_.reloaded->load();
+    const auto reloaded = settings_.reloaded->load();
     const auto all = std::make_shared<self_report>(self_report{
-        reloaded ? *reloaded : needs_.facts, self_->make_response_promise<m::AgentSelf>()});
-    gather<m::Stats>(all, needs_.registry, as_this_node<m::AgentSelfQuery>(), add_registry_stats);
-    gather<m::RaftStatus>(all, needs_.raft_peer, as_this_node<m::RaftStatusQuery>(),
+        reloaded ? *reloaded : settings_.facts, self_->make_response_promise<m::AgentSelf>()});
+    gather<m::Stats>(all, settings_.registry, as_this_node<m::AgentSelfQuery>(),
+                     add_registry_stats);
+    gather<m::RaftStatus>(all, node_.raft_peer, as_this_node<m::RaftStatusQuery>(),
                           add_raft_counters);
-    gather<m::CoordinateEntry>(all, needs_.lan, m::OwnCoordinateQuery{}, add_own_coordinate);
-    gather<m::PoolStats>(all, needs_.lan, m::PoolStatsQuery{}, pool_stats_as("serf_lan"));
-    gather<m::PoolStats>(all, needs_.wan, m::PoolStatsQuery{}, pool_stats_as("serf_wan"));
+    gather<m::CoordinateEntry>(all, node_.pool, m::OwnCoordinateQuery{}, add_own_coordinate);
+    gather<m::PoolStats>(all, node_.pool, m::PoolStatsQuery{}, pool_stats_as("serf_lan"));
+    gather<m::PoolStats>(all, settings_.wan, m::PoolStatsQuery{}, pool_stats_as("serf_wan"));
     return all->promise;
   }
 
@@ -154,7 +152,7 @@ class agent_self_state {
 
   caf::result<m::Members> on_members(const m::MembersQuery& query) {
     const auto found =
-        needs_.access ? needs_.access->find(query.context()) : m::result<caller_ptr>(nullptr);
+        node_.access ? node_.access->find(query.context()) : m::result<caller_ptr>(nullptr);
     if (!found)
       return to_caf(found.error());
     auto filter = m::filter::expression::compile(query.filter(), *m::Member::descriptor());
@@ -187,7 +185,7 @@ class agent_self_state {
       else
         promise.deliver(std::move(answer));
     };
-    const auto& pool = query.wan() ? needs_.wan : needs_.lan;
+    const auto& pool = query.wan() ? settings_.wan : node_.pool;
     if (!pool) {
       auto nobody = show;
       m::Members none;
@@ -202,33 +200,33 @@ class agent_self_state {
   // -- metrics and host ------------------------------------------------------------------
 
   void start_metrics() {
-    process_.emplace(*needs_.metrics);
+    process_.emplace(*node_.metrics);
     process_->update();
-    if (!needs_.host_metrics_of.empty())
-      host_.emplace(*needs_.metrics, needs_.host_metrics_of).update();
-    intervals_.emplace(*needs_.metrics, needs_.unix_now_ns);
-    if (needs_.state != nullptr) {
-      const auto& datacenter = needs_.facts.config().datacenter();
-      state_.emplace(*needs_.metrics, datacenter);
-      self_->spawn<caf::linked>(count_members, needs_.lan,
-                                std::make_shared<member_gauges>(*needs_.metrics, datacenter));
+    if (!settings_.host_metrics_of.empty())
+      host_.emplace(*node_.metrics, settings_.host_metrics_of).update();
+    intervals_.emplace(*node_.metrics, node_.unix_now_ns);
+    if (node_.state != nullptr) {
+      const auto& datacenter = settings_.facts.config().datacenter();
+      state_.emplace(*node_.metrics, datacenter);
+      self_->link_to(spawn_state<member_counter>(
+          node_, std::make_shared<member_gauges>(*node_.metrics, datacenter)));
       count_state([] {});
     }
     tick_at_interval_end();
   }
 
   caf::result<m::AgentMetrics> on_metrics(const m::AgentMetricsQuery& query) {
-    if (auto allowed = authorize(needs_.access, query.context(), resource::agent,
-                                 needs_.facts.member().name(), access::read);
+    if (auto allowed = authorize(node_.access, query.context(), resource::agent,
+                                 settings_.facts.member().name(), access::read);
         !allowed)
       return to_caf(allowed.error());
-    if (query.prometheus() && !needs_.prometheus) {
+    if (query.prometheus() && !settings_.prometheus) {
       m::AgentMetrics answer;
       answer.set_prometheus_is_off(true);
       return answer;
     }
     if (!query.prometheus())
-      return to_report(needs_.metrics->last_interval(), *needs_.naming->load());
+      return to_report(node_.metrics->last_interval(), *settings_.naming->load());
     auto promise = self_->make_response_promise<m::AgentMetrics>();
     count_state([this, promise]() mutable {
       if (!completes(fault_area::read, "AgentMetricsQuery",
@@ -241,8 +239,8 @@ class agent_self_state {
   m::AgentMetrics present_values() {
     process_->update();
     m::AgentMetrics answer;
-    answer.set_prometheus(to_prometheus(needs_.metrics->totals(), *needs_.naming->load()) +
-                          to_prometheus(read_process_facts(needs_.unix_now_ns())));
+    answer.set_prometheus(to_prometheus(node_.metrics->totals(), *settings_.naming->load()) +
+                          to_prometheus(read_process_facts(node_.unix_now_ns())));
     return answer;
   }
 
@@ -250,7 +248,7 @@ class agent_self_state {
   void count_state(std::function<void()> then) {
     if (!state_)
       return then();
-    const auto size = storage::size_of(*needs_.state);
+    const auto size = storage::size_of(*node_.state);
     if (!size)
       return then();
     state_->set_keys(size->kv_entries);
@@ -259,7 +257,7 @@ class agent_self_state {
       return look_at_authority(std::move(then));
     auto query = as_this_node<m::UsageQuery>();
     query.mutable_options()->set_consistency(m::STALE);
-    self_->request(needs_.catalog, counters_timeout, std::move(query))
+    self_->request(settings_.catalog, counters_timeout, std::move(query))
         .then(
             [this, counted_at = size->catalog_index, then](const m::Usage& usage) {
               counted_at_ = counted_at;
@@ -273,10 +271,10 @@ class agent_self_state {
   void look_at_authority(std::function<void()> then) {
     auto query = as_this_node<m::CaRootsQuery>();
     query.mutable_options()->set_consistency(m::STALE);
-    self_->request(needs_.state_reader, counters_timeout, std::move(query))
+    self_->request(settings_.state_reader, counters_timeout, std::move(query))
         .then(
             [this, then](const m::CaRoots& roots) {
-              state_->set(roots, needs_.unix_now_ns());
+              state_->set(roots, node_.unix_now_ns());
               then();
             },
             [then](const caf::error&) { then(); });
@@ -295,39 +293,38 @@ class agent_self_state {
       host_->update();
     look_at_certificate();
     intervals_->end();
-    if (!needs_.sinks.empty()) {
-      const auto interval = needs_.metrics->last_interval();
-      for (const auto& sink : needs_.sinks)
+    if (!settings_.sinks.empty()) {
+      const auto interval = node_.metrics->last_interval();
+      for (const auto& sink : settings_.sinks)
         sink(interval);
     }
     tick_at_interval_end();
   }
 
   void look_at_certificate() const {
-    const auto ends = needs_.certificate_ends ? needs_.certificate_ends() : std::nullopt;
+    const auto ends = settings_.certificate_ends ? settings_.certificate_ends() : std::nullopt;
     if (!ends)
       return;
     const auto now =
-        std::chrono::floor<std::chrono::seconds>(std::chrono::nanoseconds(needs_.unix_now_ns()));
-    needs_.metrics
+        std::chrono::floor<std::chrono::seconds>(std::chrono::nanoseconds(node_.unix_now_ns()));
+    node_.metrics
         ->gauge({"agent.tls.cert.expiry"}, "Seconds until this agent's TLS certificate expires.")
         .set(static_cast<double>(*ends - now.count()));
   }
 
   caf::result<m::AgentHost> on_host(const m::AgentHostQuery& query) {
     if (auto allowed =
-            authorize(needs_.access, query.context(), resource::operator_, {}, access::read);
+            authorize(node_.access, query.context(), resource::operator_, {}, access::read);
         !allowed)
       return to_caf(allowed.error());
-    return read_host_facts(needs_.unix_now_ns());
+    return read_host_facts(node_.unix_now_ns());
   }
 
   void tick_at_interval_end() {
-    self_->delayed_send(self_, intervals_->until_end(), m::MetricsTick{});
+    self_->after(intervals_->until_end(), [this] { on_metrics_tick(); });
   }
 
-  pointer self_;
-  agent_self_needs needs_;
+  agent_self_settings settings_;
   std::optional<process_gauges> process_;
   std::optional<host_gauges> host_;
   std::optional<state_gauges> state_;  // of a server
@@ -337,10 +334,8 @@ class agent_self_state {
 
 }  // namespace
 
-agent_self_actor spawn_agent_self(caf::actor_system& system, agent_self_needs needs) {
-  return spawn_metered(system, [needs = std::move(needs)](agent_self_state::pointer self) mutable {
-    return self->state.start(std::move(needs));
-  });
+agent_self_actor start_agent_self(const node_context& node, agent_self_settings settings) {
+  return node.own(spawn_state<agent_self_state>(node, std::move(settings)));
 }
 
 }  // namespace troupe::actors

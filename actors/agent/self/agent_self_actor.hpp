@@ -9,31 +9,23 @@
 #include <string>
 #include <vector>
 
-#include <caf/actor_system.hpp>
-
 #include "actors/agent/interface.hpp"
 #include "actors/gossip_member/interface.hpp"
-#include "actors/raft_peer/interface.hpp"
 #include "actors/runtime/latest.hpp"
-#include "actors/runtime/outside.hpp"
+#include "actors/runtime/node_context.hpp"
 #include "actors/telemetry/metrics.hpp"
 #include "actors/telemetry/metrics_report.hpp"
-#include "storage/lmdb/environment.hpp"
 
 namespace troupe::actors {
 
-struct agent_self_needs {
-  m::AgentSelf facts;         // all of it but what the others know: counters, members, coordinate
-  raft_peer_actor raft_peer;  // none on a client agent
+struct agent_self_settings {
+  m::AgentSelf facts;  // all of it but what the others know: counters, members, coordinate
   local_registry_actor registry;
-  gossip_member_actor lan = {};  // none: this node is the only member
   gossip_member_actor wan = {};  // none: no server
   std::shared_ptr<const latest<metrics_naming>> naming =
       std::make_shared<latest<metrics_naming>>(std::make_shared<metrics_naming>());
   bool prometheus = false;  // its format may be asked for
-  metrics_registry* metrics = &process_metrics();
-  // Of a server: what it holds, which outlives the actor, and who counts what is in it.
-  const storage::environment* state = nullptr;
+  // Of a server: who counts what is in its state.
   catalog_actor catalog = {};
   state_reader_actor state_reader = {};
   std::string host_metrics_of = {};  // the data directory; empty: no metrics of the machine
@@ -41,12 +33,10 @@ struct agent_self_needs {
   std::function<std::optional<std::int64_t>()> certificate_ends = {};
   // Are handed each interval that is over; must not wait.
   std::vector<std::function<void(const metrics_reading& interval)>> sinks = {};
-  std::function<std::int64_t()> unix_now_ns = actors::unix_now_ns;
-  access_rules access = {};  // null: everybody may do everything
   // Replaces `facts` after a reload.
   std::shared_ptr<const latest<m::AgentSelf>> reloaded = std::make_shared<latest<m::AgentSelf>>();
 };
 
-agent_self_actor spawn_agent_self(caf::actor_system& system, agent_self_needs needs);
+agent_self_actor start_agent_self(const node_context& node, agent_self_settings settings);
 
 }  // namespace troupe::actors

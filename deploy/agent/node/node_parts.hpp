@@ -331,7 +331,7 @@ struct agent_actors : node_base, agent_handles {
   void release();  // after the actors have ended
 
  private:
-  messages::result<void> give_telemetry(actors::agent_self_needs& needs);
+  messages::result<void> give_telemetry(actors::agent_self_settings& settings);
   void apply(const agent_config& wanted) const;
   void publish_reload(const agent_config& in_effect, const actors::leader_duties_actor& leader);
   void release_sidecar_hosts();

@@ -130,13 +130,12 @@ void agent_actors::start_leaves() {
 result<void> agent_actors::start_self() {
   if (!config.disable_coordinates)
     actors::coordinates::start_sender(host.context);
-  actors::agent_self_needs needs{self_description(config, data.id), server.raft.peer, registry,
-                                 members.gossip->lan(), members.gossip->wan()};
-  if (auto given = give_telemetry(needs); !given)
+  actors::agent_self_settings settings{self_description(config, data.id), registry,
+                                       members.gossip->wan()};
+  if (auto given = give_telemetry(settings); !given)
     return given;
-  needs.access = security.access;
-  needs.reloaded = reloaded_self;
-  self = host.own(actors::spawn_agent_self(*host.system, std::move(needs)));
+  settings.reloaded = reloaded_self;
+  self = actors::start_agent_self(host.context, std::move(settings));
   return {};
 }
 

@@ -57,21 +57,20 @@ result<sink_ptr> open_sink(const char* key, const std::string& address, bool wan
 
 }  // namespace
 
-result<void> agent_actors::give_telemetry(actors::agent_self_needs& needs) {
+result<void> agent_actors::give_telemetry(actors::agent_self_settings& settings) {
   actors::export_limit_metrics();
   const auto& options = config.telemetry;
   naming->store(
       std::make_shared<actors::metrics_naming>(metrics_naming(options, options.prefix_filter)));
-  needs.naming = naming;
-  needs.prometheus = options.prometheus_retention_time.count() > 0;
+  settings.naming = naming;
+  settings.prometheus = options.prometheus_retention_time.count() > 0;
   if (config.server) {
-    needs.state = &data.storage.machine->state();
-    needs.catalog = server.readers.front().catalog;
-    needs.state_reader = server.readers.front().state_reader;
+    settings.catalog = server.readers.front().catalog;
+    settings.state_reader = server.readers.front().state_reader;
   }
   if (options.enable_host_metrics)
-    needs.host_metrics_of = data.directory->path();
-  needs.certificate_ends = watch_certificate_expiry(
+    settings.host_metrics_of = data.directory->path();
+  settings.certificate_ends = watch_certificate_expiry(
       {security.tls.dialling, security.tls.https, security.tls.dns, security.tls.grpc});
   const auto add = [&](const char* key, const std::string& address, auto to_lines) {
     if (address.empty())
@@ -84,7 +83,7 @@ result<void> agent_actors::give_telemetry(actors::agent_self_needs& needs) {
     statistics.push_back(*sink);
     const auto bytes_max =
         address.starts_with(unix_scheme) ? unix_packet_bytes_max : packet_bytes_max;
-    needs.sinks.emplace_back(
+    settings.sinks.emplace_back(
         [names = naming, to = *sink, to_lines, bytes_max](const auto& interval) {
           to->send(actors::to_packets(to_lines(interval, *names->load()), bytes_max));
         });

@@ -18,13 +18,15 @@ using namespace std::chrono_literals;
 class agent_metrics_test : public testing::Test {
  protected:
   void start(bool prometheus) {
-    agent_self_needs needs;
-    needs.metrics = &registry_;
-    needs.naming = naming_;
-    needs.prometheus = prometheus;
-    needs.sinks.emplace_back([this](const metrics_reading& ended) { handed_on_.push_back(ended); });
-    needs.unix_now_ns = [this] { return unix_now_ns_; };
-    self_ = spawn_agent_self(world_.system, std::move(needs));
+    node_context node{&world_.system};
+    agent_self_settings settings;
+    node.metrics = &registry_;
+    settings.naming = naming_;
+    settings.prometheus = prometheus;
+    settings.sinks.emplace_back(
+        [this](const metrics_reading& ended) { handed_on_.push_back(ended); });
+    node.unix_now_ns = [this] { return unix_now_ns_; };
+    self_ = start_agent_self(node, std::move(settings));
     world_.run();
   }
   ~agent_metrics_test() override {
