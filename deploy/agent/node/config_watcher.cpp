@@ -4,10 +4,9 @@
 #include <utility>
 
 #include <caf/atom.hpp>
-#include <caf/event_based_actor.hpp>
 
 #include "actors/authorization/own_request.hpp"
-#include "actors/runtime/exceptions.hpp"
+#include "actors/runtime/actor_state.hpp"
 #include "actors/telemetry/log.hpp"
 #include "deploy/agent/config/agent_files.hpp"
 
@@ -15,34 +14,22 @@ namespace troupe::agent {
 
 namespace {
 
-using poll_atom = caf::atom_constant<caf::atom("poll")>;
 constexpr std::chrono::milliseconds config_poll_interval{500};
 
-class config_watcher : public caf::event_based_actor {
+class config_watcher : public actors::actor_state<actors::background_actor> {
  public:
-  config_watcher(caf::actor_config& config, actors::node_actor keeper,
-                 std::shared_ptr<const actors::latest<watched_files>> last_read)
-      : caf::event_based_actor(config),
-        keeper_(std::move(keeper)),
-        last_read_(std::move(last_read)) {
-    actors::exceptions_are_fatal(*this);
-  }
+  static constexpr const char* name = "config_watcher";
+  using actor_state::actor_state;
 
-  caf::behavior make_behavior() override {
-    set_down_handler([this](caf::down_msg&) { quit(); });
-    monitor(keeper_);
-    send(this, poll_atom::value);
-    return {
-        // From its own timer.
-        [this](poll_atom) {
-          poll();
-          delayed_send(this, config_poll_interval, poll_atom::value);
-        },
-    };
+  actors::background_actor::behavior_type start(
+      actors::node_actor keeper, std::shared_ptr<const actors::latest<watched_files>> last_read) {
+    keeper_ = std::move(keeper);
+    last_read_ = std::move(last_read);
+    self_->set_down_handler([this](caf::down_msg&) { self_->quit(); });
+    self_->monitor(keeper_);
+    self_->every(config_poll_interval, [this] { poll(); });
+    return actors::no_messages();
   }
-
-  // The keeper's thread ends with the last reference to it.
-  void on_exit() override { keeper_ = nullptr; }
 
  private:
   // Waits until two polls agree: a file may be half written, or a certificate ahead of its key.
@@ -58,7 +45,7 @@ class config_watcher : public caf::event_based_actor {
     }
     is_reloading_ = true;
     // The keeper logs the outcome.
-    request(keeper_, caf::infinite, actors::as_this_node<messages::ReloadRequest>())
+    self_->request(keeper_, caf::infinite, actors::as_this_node<messages::ReloadRequest>())
         .then([this](const messages::Reloaded&) { is_reloading_ = false; },
               [this](const caf::error&) { is_reloading_ = false; });
   }
@@ -71,9 +58,9 @@ class config_watcher : public caf::event_based_actor {
 
 }  // namespace
 
-void spawn_config_watcher(caf::actor_system& system, actors::node_actor keeper,
+void spawn_config_watcher(const actors::node_context& node, actors::node_actor keeper,
                           std::shared_ptr<const actors::latest<watched_files>> last_read) {
-  system.spawn<config_watcher, caf::detached>(std::move(keeper), std::move(last_read));
+  actors::spawn_state<config_watcher, caf::detached>(node, std::move(keeper), std::move(last_read));
 }
 
 }  // namespace troupe::agent

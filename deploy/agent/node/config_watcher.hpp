@@ -6,16 +6,15 @@
 
 #include <memory>
 
-#include <caf/actor_system.hpp>
-
 #include "actors/agent/interface.hpp"
 #include "actors/runtime/latest.hpp"
+#include "actors/runtime/node_context.hpp"
 #include "deploy/agent/config/agent_config.hpp"
 
 namespace troupe::agent {
 
 // `last_read` is updated by the keeper at each attempt to reload. The watcher ends with the keeper.
-void spawn_config_watcher(caf::actor_system& system, actors::node_actor keeper,
+void spawn_config_watcher(const actors::node_context& node, actors::node_actor keeper,
                           std::shared_ptr<const actors::latest<watched_files>> last_read);
 
 }  // namespace troupe::agent

@@ -4,14 +4,13 @@
 #include <thread>
 #include <utility>
 
-#include <caf/event_based_actor.hpp>
 #include <caf/send.hpp>
 
 #include "actors/authorization/own_request.hpp"
 #include "actors/rpc/hold_timeout.hpp"
 #include "actors/rpc/results/cache_budget.hpp"
+#include "actors/runtime/actor_state.hpp"
 #include "actors/runtime/errors.hpp"
-#include "actors/runtime/exceptions.hpp"
 #include "actors/telemetry/log.hpp"
 #include "deploy/agent/logging/log_lines.hpp"
 #include "deploy/agent/node/node_identity.hpp"
@@ -197,13 +196,12 @@ node::node(std::unique_ptr<parts> made) : parts_(std::move(made)) {}
 node::~node() = default;
 
 void node::reload(std::function<void(const result<void>&)> done) {
-  parts_->host.system->spawn(
-      [keeper = parts_->local.keeper, done = std::move(done)](caf::event_based_actor* self) {
-        actors::exceptions_are_fatal(*self);
-        self->request(keeper, caf::infinite, actors::as_this_node<actors::m::ReloadRequest>())
-            .then([done](const actors::m::Reloaded&) { done({}); },
-                  [done](const caf::error& why) { done(actors::from_caf(why)); });
-      });
+  actors::spawn_task(parts_->host.context, [keeper = parts_->local.keeper, done = std::move(done)](
+                                               actors::actor_of<caf::actor>* self) {
+    self->request(keeper, caf::infinite, actors::as_this_node<actors::m::ReloadRequest>())
+        .then([done](const actors::m::Reloaded&) { done({}); },
+              [done](const caf::error& why) { done(actors::from_caf(why)); });
+  });
 }
 
 void node::stop_listening() {

@@ -4,11 +4,10 @@
 #include <utility>
 #include <vector>
 
-#include <caf/event_based_actor.hpp>
 #include <caf/scoped_actor.hpp>
 
+#include "actors/runtime/actor_state.hpp"
 #include "actors/runtime/errors.hpp"
-#include "actors/runtime/exceptions.hpp"
 #include "actors/telemetry/log.hpp"
 #include "deploy/agent/node/node_parts.hpp"
 #include "messages/go_compat/go_duration.hpp"
@@ -19,11 +18,10 @@ namespace troupe::agent {
 
 namespace {
 
-std::shared_ptr<const std::atomic<bool>> begin_pool_leave(caf::actor_system& system,
+std::shared_ptr<const std::atomic<bool>> begin_pool_leave(const actors::node_context& node,
                                                           const actors::gossip_member_actor& pool) {
   auto has_ended = std::make_shared<std::atomic<bool>>(false);
-  system.spawn([pool, has_ended](caf::event_based_actor* self) {
-    actors::exceptions_are_fatal(*self);
+  actors::spawn_task(node, [pool, has_ended](actors::actor_of<caf::actor>* self) {
     self->request(pool, messages::limits::gossip_leave_timeout, messages::LeavePool{})
         .then([has_ended](const messages::Done&) { *has_ended = true; },
               [has_ended](const caf::error& why) {
@@ -82,7 +80,7 @@ messages::result<void> node::leave() {
   std::vector<std::shared_ptr<const std::atomic<bool>>> leaves;
   for (const auto& pool : {parts_->members.gossip->wan(), parts_->members.gossip->lan()}) {
     if (pool)
-      leaves.push_back(begin_pool_leave(*parts_->host.system, pool));
+      leaves.push_back(begin_pool_leave(parts_->host.context, pool));
   }
   bool is_removed = false;
   poll_until(*parts_->host.system, messages::limits::gossip_leave_timeout, [&] {

@@ -193,16 +193,15 @@ void agent_actors::start_keeper(std::function<messages::result<void>()> on_leave
     publish_reload(after_reload(config, wanted), leader);
     members.reload_exclusion(wanted, excluder);
   };
-  keeper = host.own(spawn_node_keeper(
-      *host.system,
+  keeper = start_node_keeper(
+      host.context,
       {.config = config,
        .registry = registry,
        .apply = on_reload,
        .load_tls = [this](const agent_config& wanted) { return security.load_tls(wanted); },
        .keep = [this](const actors::m::OwnCredentials& credentials,
                       const agent_config& current) { security.keep(credentials, current); },
-       .on_leave = std::move(on_leave),
-       .access = security.access}));
+       .on_leave = std::move(on_leave)});
 }
 
 void agent_actors::release() {

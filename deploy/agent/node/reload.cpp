@@ -4,14 +4,12 @@
 #include <set>
 #include <utility>
 
-#include <caf/stateful_actor.hpp>
-#include <caf/typed_event_based_actor.hpp>
 #include <fmt/format.h>
 
 #include "actors/authorization/authorize.hpp"
 #include "actors/authorization/own_request.hpp"
+#include "actors/runtime/actor_state.hpp"
 #include "actors/runtime/errors.hpp"
-#include "actors/runtime/spawn_metered.hpp"
 #include "actors/telemetry/conditions.hpp"
 #include "actors/telemetry/log.hpp"
 #include "deploy/agent/config/agent_changes.hpp"
@@ -31,18 +29,17 @@ namespace {
 namespace m = messages;
 using actors::to_caf;
 
-class node_keeper {
+class node_keeper : public actors::actor_state<actors::node_actor> {
  public:
-  using pointer = actors::node_actor::stateful_pointer<node_keeper>;
   static constexpr const char* name = "node";
 
-  explicit node_keeper(pointer self) : self_(self) {}
+  using actor_state::actor_state;
 
-  actors::node_actor::behavior_type start(node_keeper_needs needs) {
-    needs_ = std::move(needs);
-    last_read_->store(std::make_shared<watched_files>(needs_.config.inputs));
-    if (needs_.config.auto_reload_config)
-      spawn_config_watcher(self_->system(), caf::actor_cast<actors::node_actor>(self_), last_read_);
+  actors::node_actor::behavior_type start(node_keeper_settings settings) {
+    settings_ = std::move(settings);
+    last_read_->store(std::make_shared<watched_files>(settings_.config.inputs));
+    if (settings_.config.auto_reload_config)
+      spawn_config_watcher(node_, caf::actor_cast<actors::node_actor>(self_), last_read_);
     return {
         // From the gateway.
         [this](const m::LeaveRequest& request) { return on_leave(request); },
@@ -50,25 +47,25 @@ class node_keeper {
         [this](const m::ReloadRequest& request) { return on_reload(request); },
         // From the leaf_keeper.
         [this](const m::OwnCredentials& given) {
-          needs_.keep(given, latest_ ? *latest_ : needs_.config);
+          settings_.keep(given, latest_ ? *latest_ : settings_.config);
         },
     };
   }
 
  private:
   caf::result<m::Done> on_leave(const m::LeaveRequest& request) {
-    if (auto allowed = authorize(needs_.access, request.context(), actors::resource::agent,
-                                 needs_.config.node_name, actors::access::write);
+    if (auto allowed = authorize(node_.access, request.context(), actors::resource::agent,
+                                 settings_.config.node_name, actors::access::write);
         !allowed)
       return to_caf(allowed.error());
-    if (const auto left = needs_.on_leave(); !left)
+    if (const auto left = settings_.on_leave(); !left)
       return to_caf(left.error());
     return m::Done();
   }
 
   caf::result<m::Reloaded> on_reload(const m::ReloadRequest& request) {
-    if (auto allowed = authorize(needs_.access, request.context(), actors::resource::agent,
-                                 needs_.config.node_name, actors::access::write);
+    if (auto allowed = authorize(node_.access, request.context(), actors::resource::agent,
+                                 settings_.config.node_name, actors::access::write);
         !allowed)
       return to_caf(allowed.error());
     actors::log::info("agent: Reloading configuration...");
@@ -80,12 +77,12 @@ class node_keeper {
       return refused(usable.error().detail);
     auto promise = self_->make_response_promise<m::Reloaded>();
     auto all = actors::as_this_node(definitions_of(*wanted));
-    self_->request(needs_.registry, m::limits::reload_timeout, std::move(all))
+    self_->request(settings_.registry, m::limits::reload_timeout, std::move(all))
         .then(
             [this, promise,
              next = std::make_shared<agent_config>(*std::move(wanted))](const m::Done&) mutable {
               // Loaded again: the enrolled certificate may have been renewed meanwhile.
-              if (const auto loaded = needs_.load_tls(*next); !loaded) {
+              if (const auto loaded = settings_.load_tls(*next); !loaded) {
                 promise.deliver(
                     refused("only services and checks were applied: " + loaded.error().detail));
                 return;
@@ -100,22 +97,23 @@ class node_keeper {
 
   // Before the registry changes anything.
   m::result<void> try_out(const agent_config& wanted) const {
-    const auto tls = load_tls_contexts(needs_.config, wanted.resolved_tls, needs_.config.data_dir);
+    const auto tls =
+        load_tls_contexts(settings_.config, wanted.resolved_tls, settings_.config.data_dir);
     if (!tls)
       return tls.error();
     if (tls->missing)
       return *tls->missing;
-    return dns_front::check(after_reload(needs_.config, wanted));
+    return dns_front::check(after_reload(settings_.config, wanted));
   }
 
   // After a failure the files that were not reached stay watched, too.
   m::result<agent_config> read_again() {
     auto earlier = restamped(*last_read_->load());
     watched_files inputs;
-    auto wanted = load_agent_config(needs_.config.arguments, inputs);
+    auto wanted = load_agent_config(settings_.config.arguments, inputs);
     // Only an error that the agent already runs with may drop a part of a file.
     if (wanted && !wanted->tolerated_error.empty() &&
-        wanted->tolerated_error != (latest_ ? *latest_ : needs_.config).tolerated_error)
+        wanted->tolerated_error != (latest_ ? *latest_ : settings_.config).tolerated_error)
       wanted = m::failure{m::errc::bad_request, wanted->tolerated_error};
     if (!wanted)
       inputs.merge(earlier);
@@ -123,9 +121,9 @@ class node_keeper {
     return wanted;
   }
 
-  static caf::error refused(const std::string& why) {
+  caf::error refused(const std::string& why) const {
     actors::log::error("agent: failed to reload the configuration: {}", why);
-    actors::raise_condition({.kind = "reload",
+    node_.conditions->raise({.kind = "reload",
                              .title = "The agent on {node} failed to reload its configuration",
                              .cause = why},
                             actors::until_cleared);
@@ -134,9 +132,9 @@ class node_keeper {
   }
 
   m::Reloaded adopt(const agent_config& wanted) {
-    actors::clear_condition("reload");
+    node_.conditions->clear("reload");
     m::Reloaded outcome;
-    const auto& earlier = (latest_ ? *latest_ : needs_.config).warnings;
+    const auto& earlier = (latest_ ? *latest_ : settings_.config).warnings;
     const std::set known(earlier.begin(), earlier.end());
     for (const auto& warning : wanted.warnings) {
       actors::log::warn("agent: {}", warning);
@@ -144,12 +142,12 @@ class node_keeper {
         outcome.set_new_warnings(outcome.new_warnings() + 1);
     }
     // Compared with what this process was started with: said again until it is started anew.
-    const auto late = restart_required(needs_.config, wanted);
+    const auto late = restart_required(settings_.config, wanted);
     if (!late.empty())
       actors::log::warn("agent: reload: these settings require a restart to take effect: {}",
                         fmt::join(late, ", "));
     latest_ = std::make_unique<agent_config>(wanted);
-    needs_.apply(wanted);
+    settings_.apply(wanted);
     set_log_level(wanted.log_level);
     actors::log::info("agent: Configuration reloaded: services={} checks={}",
                       wanted.services.size(), wanted.check_definitions.size());
@@ -158,8 +156,7 @@ class node_keeper {
     return outcome;
   }
 
-  pointer self_;
-  node_keeper_needs needs_;
+  node_keeper_settings settings_;
   std::shared_ptr<actors::latest<watched_files>> last_read_ =
       std::make_shared<actors::latest<watched_files>>();
   std::unique_ptr<const agent_config> latest_;  // null: as the agent was started
@@ -178,11 +175,9 @@ messages::ConfiguredDefinitions definitions_of(const agent_config& config) {
   return all;
 }
 
-actors::node_actor spawn_node_keeper(caf::actor_system& system, node_keeper_needs needs) {
-  return actors::spawn_metered<caf::detached>(
-      system, [needs = std::move(needs)](node_keeper::pointer self) mutable {
-        return self->state.start(std::move(needs));
-      });
+actors::node_actor start_node_keeper(const actors::node_context& node,
+                                     node_keeper_settings settings) {
+  return node.own(actors::spawn_state<node_keeper, caf::detached>(node, std::move(settings)));
 }
 
 }  // namespace troupe::agent

@@ -7,17 +7,15 @@
 #pragma once
 
 #include <functional>
-#include <memory>
-
-#include <caf/actor_system.hpp>
 
 #include "actors/agent/interface.hpp"
+#include "actors/runtime/node_context.hpp"
 #include "deploy/agent/config/agent_config.hpp"
 #include "messages/ca/enrollment.pb.h"
 
 namespace troupe::agent {
 
-struct node_keeper_needs {
+struct node_keeper_settings {
   agent_config config;  // as the agent was started
   actors::local_registry_actor registry;
   // All called on the actor's thread. Puts a new configuration in force, as far as that needs no
@@ -26,13 +24,13 @@ struct node_keeper_needs {
   std::function<messages::result<void>(const agent_config&)> load_tls;
   std::function<void(const messages::OwnCredentials&, const agent_config& current)> keep;
   std::function<messages::result<void>()> on_leave;  // returns once the node has left
-  actors::access_rules access = {};                  // null: everybody may do everything
 };
 
 // What the registry takes from it.
 messages::ConfiguredDefinitions definitions_of(const agent_config& config);
 
 // Detached: it reads files.
-actors::node_actor spawn_node_keeper(caf::actor_system& system, node_keeper_needs needs);
+actors::node_actor start_node_keeper(const actors::node_context& node,
+                                     node_keeper_settings settings);
 
 }  // namespace troupe::agent
