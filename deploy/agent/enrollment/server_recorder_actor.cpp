@@ -4,9 +4,7 @@
 #include <system_error>
 #include <utility>
 
-#include <caf/event_based_actor.hpp>
-
-#include "actors/runtime/exceptions.hpp"
+#include "actors/runtime/actor_state.hpp"
 #include "actors/system/failed_sync.hpp"
 #include "actors/telemetry/log.hpp"
 #include "messages/cluster/server_tags.hpp"
@@ -16,19 +14,16 @@ namespace troupe::agent {
 
 namespace {
 
-class server_recorder : public caf::event_based_actor {
+class server_recorder : public actors::actor_state<caf::actor> {
  public:
-  server_recorder(caf::actor_config& config, server_recorder_needs needs)
-      : caf::event_based_actor(config), needs_(std::move(needs)) {
-    actors::exceptions_are_fatal(*this);
-  }
+  static constexpr const char* name = "server_recorder";
+  using actor_state::actor_state;
 
-  caf::behavior make_behavior() override {
-    set_down_handler([this](caf::down_msg&) { quit(); });
-    monitor(needs_.pool);
-    // The pool holds its subscribers. Holding it in turn would keep this actor's thread, and so
-    // the agent, from ending.
-    send(std::exchange(needs_.pool, nullptr), messages::SubscribeToMembers{});
+  caf::behavior start(server_recorder_settings settings) {
+    settings_ = std::move(settings);
+    self_->set_down_handler([this](caf::down_msg&) { self_->quit(); });
+    self_->monitor(settings_.pool);
+    self_->send(settings_.pool, messages::SubscribeToMembers{});
     return {
         // From the gossip_member.
         [this](const messages::MemberEvent& event) { on_members(event); },
@@ -40,7 +35,7 @@ class server_recorder : public caf::event_based_actor {
   void on_members(const messages::MemberEvent& event) {
     for (const auto& member : event.members()) {
       const auto tags = messages::read_server_tags(member);
-      if (!tags || tags->datacenter != needs_.datacenter || tags->id == needs_.own_id)
+      if (!tags || tags->datacenter != settings_.datacenter || tags->id == node_.id)
         continue;
       if (event.kind() == messages::MemberEvent::LEFT)
         addresses_.erase(member.name());
@@ -57,22 +52,22 @@ class server_recorder : public caf::event_based_actor {
 
   void write(std::string text) {
     std::error_code ignored;
-    std::filesystem::create_directories(needs_.file.parent_path(), ignored);
-    if (auto saved = actors::persist_file(needs_.file, text); !saved)
+    std::filesystem::create_directories(settings_.file.parent_path(), ignored);
+    if (auto saved = actors::persist_file(settings_.file, text); !saved)
       actors::log::warn("agent: failed to save the server addresses: {}", saved.error().detail);
     else
       written_ = std::move(text);
   }
 
-  server_recorder_needs needs_;
+  server_recorder_settings settings_;
   std::map<std::string, std::string> addresses_;  // by member name
   std::string written_;
 };
 
 }  // namespace
 
-void spawn_server_recorder(caf::actor_system& system, server_recorder_needs needs) {
-  system.spawn<server_recorder, caf::detached>(std::move(needs));
+void spawn_server_recorder(const actors::node_context& node, server_recorder_settings settings) {
+  actors::spawn_state<server_recorder, caf::detached>(node, std::move(settings));
 }
 
 }  // namespace troupe::agent

@@ -4,20 +4,18 @@
 #include <filesystem>
 #include <string>
 
-#include <caf/actor_system.hpp>
-
 #include "actors/gossip_member/interface.hpp"
+#include "actors/runtime/node_context.hpp"
 
 namespace troupe::agent {
 
-struct server_recorder_needs {
+struct server_recorder_settings {
   actors::gossip_member_actor pool;
-  std::string datacenter;  // whose servers are recorded
-  std::string own_id;      // is left out
+  std::string datacenter;  // whose other servers are recorded
   std::filesystem::path file;
 };
 
 // Detached, for it waits for the disk. Ends with the pool.
-void spawn_server_recorder(caf::actor_system& system, server_recorder_needs needs);
+void spawn_server_recorder(const actors::node_context& node, server_recorder_settings settings);
 
 }  // namespace troupe::agent

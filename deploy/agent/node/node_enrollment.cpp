@@ -244,10 +244,10 @@ void membership::record_servers() {
   if (!remembers_servers(config))
     return;
   const credential_files files(data.directory->path());
-  spawn_server_recorder(*host.system, {gossip->lan(), config.datacenter, data.id, files.servers});
+  spawn_server_recorder(host.context, {gossip->lan(), config.datacenter, files.servers});
   if (gossip->wan() && !data.is_primary())
-    spawn_server_recorder(
-        *host.system, {gossip->wan(), config.primary_datacenter, data.id, files.primary_servers});
+    spawn_server_recorder(host.context,
+                          {gossip->wan(), config.primary_datacenter, files.primary_servers});
 }
 
 void node_security::identify_peers(actors::link::link_options& options) const {
