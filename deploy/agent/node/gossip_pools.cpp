@@ -10,6 +10,7 @@
 #include "actors/gossip_member/gossip_member_actor.hpp"
 #include "actors/gossip_member/serf/key_operations.hpp"
 #include "actors/runtime/errors.hpp"
+#include "actors/runtime/io_thread.hpp"
 #include "actors/runtime/outside.hpp"
 #include "actors/system/text_file.hpp"
 #include "actors/telemetry/log.hpp"
@@ -197,16 +198,14 @@ result<actors::gossip_member_settings> member_settings(const agent_config& confi
 
 }  // namespace
 
-result<std::unique_ptr<gossip_pools>> gossip_pools::start(caf::actor_system& system,
-                                                          actors::io_thread& home,
+result<std::unique_ptr<gossip_pools>> gossip_pools::start(const actors::node_context& node,
                                                           const agent_config& config,
-                                                          const std::string& node_id,
                                                           const fs::path& data_dir) {
   std::error_code ignored;  // what is written into it says why it is not there
   fs::create_directories(data_dir / "serf", ignored);
-  std::unique_ptr<gossip_pools> made(new gossip_pools(system, home));
+  std::unique_ptr<gossip_pools> made(new gossip_pools(node));
   const auto open = [&](const pool_plan& plan) -> result<actors::gossip_member_actor> {
-    auto settings = member_settings(config, plan, node_id, data_dir);
+    auto settings = member_settings(config, plan, node.id, data_dir);
     if (!settings)
       return settings.error();
     if (plan.kind == gossip::serf::pool_kind::lan)
@@ -215,15 +214,15 @@ result<std::unique_ptr<gossip_pools>> gossip_pools::start(caf::actor_system& sys
         made->identities_.emplace_back(std::make_shared<actors::latest<gossip::pool_identity>>(
             std::make_shared<const gossip::pool_identity>()));
     made->are_encrypted_ = made->are_encrypted_ || !settings->keys.empty();
-    return actors::spawn_gossip_member(system, home, std::move(*settings));
+    return actors::spawn_gossip_member(*node.system, *node.thread, std::move(*settings));
   };
-  auto lan = open(lan_plan(config, node_id));
+  auto lan = open(lan_plan(config, node.id));
   if (!lan)
     return lan.error();
   made->lan_ = *lan;
   if (!config.server || config.ports.serf_wan <= 0)
     return made;
-  auto wan = open(wan_plan(config, node_id));
+  auto wan = open(wan_plan(config, node.id));
   if (!wan)
     return wan.error();
   made->wan_ = *wan;
@@ -283,23 +282,20 @@ void gossip_pools::join(const agent_config& config, const std::function<void()>&
   if (config.retry_join.empty())
     joined();
   else
-    lan_join_ =
-        spawn_joining(*system_, {lan_,
-                                 "LAN",
-                                 {config.retry_join, config.retry_interval, config.retry_max},
-                                 home_,
-                                 joined,
-                                 gave_up,
-                                 config.node_name});
+    lan_join_ = spawn_joining(node_, {lan_,
+                                      "LAN",
+                                      {config.retry_join, config.retry_interval, config.retry_max},
+                                      joined,
+                                      gave_up,
+                                      config.node_name});
   if (wan_ && !config.retry_join_wan.empty())
     wan_join_ = spawn_joining(
-        *system_, {wan_,
-                   "WAN",
-                   {config.retry_join_wan, config.retry_interval_wan, config.retry_max_wan},
-                   home_,
-                   [] {},
-                   gave_up,
-                   config.node_name + "." + config.datacenter});
+        node_, {wan_,
+                "WAN",
+                {config.retry_join_wan, config.retry_interval_wan, config.retry_max_wan},
+                [] {},
+                gave_up,
+                config.node_name + "." + config.datacenter});
 }
 
 void gossip_pools::stop_joining() {

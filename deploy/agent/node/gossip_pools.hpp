@@ -9,12 +9,10 @@
 #include <string>
 #include <vector>
 
-#include <caf/actor_system.hpp>
-
 #include "actors/cluster_view/pool_identity.hpp"
 #include "actors/gossip_member/interface.hpp"
-#include "actors/runtime/io_thread.hpp"
 #include "actors/runtime/latest.hpp"
+#include "actors/runtime/node_context.hpp"
 #include "deploy/agent/config/agent_config.hpp"
 #include "messages/result.hpp"
 
@@ -30,8 +28,8 @@ class gossip_pools {
 
   // Listens. Fails with a line for the operator.
   static messages::result<std::unique_ptr<gossip_pools>> start(
-      caf::actor_system& system, actors::io_thread& home, const agent_config& config,
-      const std::string& node_id, const std::filesystem::path& data_dir);
+      const actors::node_context& node, const agent_config& config,
+      const std::filesystem::path& data_dir);
   // By which it speaks now, base64; empty: packets are not encrypted.
   static std::string present_key(const agent_config& config, const std::filesystem::path& data_dir);
   ~gossip_pools();  // ends both
@@ -59,11 +57,9 @@ class gossip_pools {
   void end();
 
  private:
-  gossip_pools(caf::actor_system& system, actors::io_thread& home)
-      : system_(&system), home_(&home) {}
+  explicit gossip_pools(actors::node_context node) : node_(std::move(node)) {}
 
-  caf::actor_system* system_;
-  actors::io_thread* home_;
+  actors::node_context node_;
   actors::gossip_member_actor lan_;
   actors::gossip_member_actor wan_;
   std::shared_ptr<std::atomic<std::size_t>> lan_members_ =

@@ -7,15 +7,15 @@
 #include <utility>
 
 #include <caf/actor_cast.hpp>
-#include <caf/event_based_actor.hpp>
 #include <caf/send.hpp>
 #include <fmt/format.h>
 
 #include "actors/authorization/own_request.hpp"
 #include "actors/cluster/servers/server_presence.hpp"
 #include "actors/cluster/servers/server_rejoin.hpp"
+#include "actors/runtime/actor_state.hpp"
 #include "actors/runtime/errors.hpp"
-#include "actors/runtime/exceptions.hpp"
+#include "actors/runtime/io_thread.hpp"
 #include "actors/runtime/outside.hpp"
 #include "actors/telemetry/log.hpp"
 #include "deploy/agent/cloud_join/cloud_entry.hpp"
@@ -99,55 +99,62 @@ auto early_joiner(actors::gossip_member_actor pool) {
   };
 }
 
-class joining : public caf::event_based_actor {
+class joining : public actors::actor_state<caf::actor> {
  public:
-  joining(caf::actor_config& config, join_order order)
-      : caf::event_based_actor(config), order_(std::move(order)), servers_(order_.own_name) {
-    actors::exceptions_are_fatal(*this);
-  }
+  static constexpr const char* name = "joining";
+  using actor_state::actor_state;
+  ~joining() { *has_exited_ = true; }
+  joining(const joining&) = delete;
+  joining& operator=(const joining&) = delete;
 
-  caf::behavior make_behavior() override {
-    attempt();
+  caf::behavior start(join_order order) {
+    order_ = std::move(order);
+    servers_.emplace(order_.own_name);
+    self_->send(order_.pool, m::SubscribeToMembers{});
+    join_until_done(order_.options.interval);
     return {
-        // From its own timer.
-        [this](const m::GossipTick&) { on_tick(); },
-        // From the pool, after the first join.
+        // From the pool.
         [this](const m::MemberEvent& event) {
-          servers_.on_event(event);
+          servers_->on_event(event);
           if (is_idle_)
             rejoin_later();
         },
-        // From discovery.
-        [this](const m::JoinPool& found) { join(found); },
     };
-  }
-
-  void on_exit() override {
-    *has_exited_ = true;
-    order_.pool = nullptr;  // it holds its subscribers
   }
 
  private:
   // The part of a listing that a server has joined may hold only itself, or only its datacenter.
   bool needs_another_join() const {
-    return servers_.lacks_servers() || (servers_.is_server() && *is_listing_partial_);
+    return servers_->lacks_servers() || (servers_->is_server() && *is_listing_partial_);
   }
 
-  void on_tick() {
-    is_idle_ = has_joined_ && !needs_another_join();
-    if (!is_idle_)
-      attempt();
+  // Also if others have joined this agent, or it has remembered them.
+  bool is_in_pool() const {
+    return order_.pool_name == "WAN" ? servers_->knows_other_datacenter()
+                                     : servers_->live_members() > 1 && !servers_->lacks_servers();
   }
 
   void rejoin_later() {
     is_idle_ = !needs_another_join();
-    if (!is_idle_)
-      delayed_send(this,
-                   order_.options.interval + actors::servers::rejoin_delay(servers_.live_members()),
-                   m::GossipTick{});
+    if (is_idle_)
+      return;
+    const auto pause =
+        order_.options.interval + actors::servers::rejoin_delay(servers_->live_members());
+    self_->after(pause, [this, pause] { join_until_done(pause); });
+  }
+
+  void join_until_done(std::chrono::nanoseconds pause) {
+    self_->retry(fmt::format("Joining the {} gossip pool", order_.pool_name), {pause, pause, 0},
+                 [this](actors::attempt_done done) {
+                   done_ = std::move(done);
+                   attempt();
+                 });
   }
 
   void attempt() {
+    is_idle_ = has_joined_ && !needs_another_join();
+    if (is_idle_)
+      return std::exchange(done_, nullptr)({});
     const auto& addresses = order_.options.addresses;
     actors::log::info("agent: Joining cluster...: cluster={}", order_.pool_name);
     auto literal = literal_addresses(addresses);
@@ -155,7 +162,7 @@ class joining : public caf::event_based_actor {
       return join(std::move(literal));
     // A cloud API may take minutes to fail. The join that follows discovery reports the outcome.
     if (!literal.addresses().empty() && std::ranges::any_of(addresses, cloud_join::is_cloud_entry))
-      request(order_.pool, attempt_timeout, actors::as_this_node(std::move(literal)))
+      self_->request(order_.pool, attempt_timeout, actors::as_this_node(std::move(literal)))
           .then([](const m::PoolJoined&) {}, [](const caf::error&) {});
     discover();
   }
@@ -173,53 +180,54 @@ class joining : public caf::event_based_actor {
                              {join_early, on_failure});
       *is_partial = stays_partial;
     };
-    auto tell = [found, self = caf::actor_cast<caf::actor>(this)] {
-      caf::anon_send(self, std::move(*found));
-    };
-    order_.home->post([home = order_.home, work = std::move(work), tell = std::move(tell)] {
+    auto tell = self_->poster([this, found] { join(std::move(*found)); });
+    node_.thread->post([home = node_.thread, work = std::move(work), tell = std::move(tell)] {
       home->run_beside(work, tell);
     });
   }
 
   void join(m::JoinPool request) {
     if (request.addresses().empty())
-      return retry("no addresses to join");
-    this->request(order_.pool, attempt_timeout, actors::as_this_node(std::move(request)))
+      return fail("no addresses to join");
+    self_->request(order_.pool, attempt_timeout, actors::as_this_node(std::move(request)))
         .then([this](const m::PoolJoined& joined) { on_answer(joined); },
-              [this](const caf::error& why) { retry(actors::text_of(why)); });
+              [this](const caf::error& why) { fail(actors::text_of(why)); });
   }
 
   void on_answer(const m::PoolJoined& joined) {
     if (joined.joined() == 0)
-      return retry(joined.errors_size() > 0 ? joined.errors(0) : "no agent responded");
+      return fail(joined.errors_size() > 0 ? joined.errors(0) : "no agent responded");
+    std::exchange(done_, nullptr)({});
     actors::log::info(
         "agent: Join cluster completed. Synced with initial agents: cluster={} num_agents={}",
         order_.pool_name, joined.joined());
-    if (std::exchange(has_joined_, true))
-      return rejoin_later();  // those that responded may know no live server either
-    order_.joined();
-    is_idle_ = true;
-    send(order_.pool, m::SubscribeToMembers{});
+    if (!std::exchange(has_joined_, true))
+      order_.joined();
+    rejoin_later();  // those that responded may know no live server either
   }
 
-  void retry(const std::string& why) {
+  void fail(const std::string& why) {
     const auto most = order_.options.attempts_max;
     if (!has_joined_ && most > 0 && ++attempts_ > most) {
       order_.gave_up(fmt::format("agent: max join {} retry exhausted, exiting", order_.pool_name));
-      quit();
-      return;
+      return self_->quit();
     }
     const auto seconds = std::chrono::duration<double>(order_.options.interval).count();
     actors::log::warn(
         "agent: Join cluster failed, will retry: cluster={} retry_interval={}s error={}",
         order_.pool_name, seconds, why);
+    if (!is_in_pool())
+      return std::exchange(done_, nullptr)(m::failure{m::errc::failed, why});
+    // The addresses may be those of replaced hosts. That harms nothing, so it is no condition.
+    std::exchange(done_, nullptr)({});
     if (has_joined_)
       return rejoin_later();
-    delayed_send(this, order_.options.interval, m::GossipTick{});
+    self_->after(order_.options.interval, [this] { join_until_done(order_.options.interval); });
   }
 
   join_order order_;
-  actors::servers::server_presence servers_;
+  std::optional<actors::servers::server_presence> servers_;
+  actors::attempt_done done_;  // of the attempt under way
   bool has_joined_ = false;
   bool is_idle_ = false;  // no attempt is scheduled or running
   std::shared_ptr<std::atomic<bool>> has_exited_ = std::make_shared<std::atomic<bool>>(false);
@@ -230,8 +238,8 @@ class joining : public caf::event_based_actor {
 
 }  // namespace
 
-caf::actor spawn_joining(caf::actor_system& system, join_order order) {
-  return system.spawn<joining>(std::move(order));
+caf::actor spawn_joining(const actors::node_context& node, join_order order) {
+  return actors::spawn_state<joining>(node, std::move(order));
 }
 
 }  // namespace troupe::agent

@@ -44,7 +44,7 @@ constexpr std::chrono::seconds registration_timeout{10};
 
 result<void> membership::start_gossip() {
   auto started = gossip_pools::start(
-      *host.system, *host.control_thread, config, data.id,
+      host.context.on(*host.control_thread), config,
       config.data_dir.empty() ? data.temporary->path() : fs::path(config.data_dir));
   if (!started)
     return started.error();
