@@ -8,8 +8,8 @@
 
 #include "actors/gossip_member/gossip_member_messages.hpp"
 #include "actors/gossip_member/serf/snapshot_file.hpp"
+#include "actors/runtime/actor_state.hpp"
 #include "actors/runtime/errors.hpp"
-#include "actors/runtime/exceptions.hpp"
 #include "actors/telemetry/conditions.hpp"
 #include "actors/telemetry/log.hpp"
 #include "messages/gossip/exclusion_settings.hpp"
@@ -24,17 +24,13 @@ using gossip::gossip_sockets;
 using messages::result;
 using time_point = gossip::swim::time_point;
 
-gossip_member::gossip_member(caf::actor_config& config, io_thread& home,
+gossip_member::gossip_member(caf::actor_config& config, const node_context& node,
                              std::shared_ptr<parts> made)
-    : io_actor(config, home),
+    : io_actor(config, node),
       parts_(std::move(made)),
-      metrics_(process_metrics(), parts_->settings.network) {}
+      metrics_(*node.metrics, parts_->settings.network) {}
 
 gossip_member::~gossip_member() = default;
-
-time_point gossip_member::now() const {
-  return system().clock().now();
-}
 
 namespace {
 
@@ -47,14 +43,17 @@ void publish_observed(std::size_t nodes) {
 using list_decoder_actor = caf::typed_actor<caf::replies_to<m::MembersQuery>::with<m::Members>>;
 
 // Responds once, and ends.
-list_decoder_actor::behavior_type list_decoder(list_decoder_actor::pointer self,
-                                               gossip::serf::member_list members) {
-  exceptions_are_fatal(*self);
-  return {[self, members = std::move(members)](const m::MembersQuery&) mutable {
-    self->quit();
-    return gossip::to_message(gossip::serf::described(std::move(members)));
-  }};
-}
+struct list_decoder : actor_state<list_decoder_actor> {
+  static constexpr const char* name = "member_list_decoder";
+  using actor_state::actor_state;
+
+  list_decoder_actor::behavior_type start(gossip::serf::member_list list) {
+    return {[this, members = std::move(list)](const m::MembersQuery&) mutable {
+      self_->quit();
+      return gossip::to_message(gossip::serf::described(std::move(members)));
+    }};
+  }
+};
 
 }  // namespace
 
@@ -144,7 +143,7 @@ caf::result<m::Members> gossip_member::on_members() {
   if (members.size() <= short_list_max)
     return gossip::to_message(gossip::serf::described(std::move(members)));
   auto promise = make_response_promise<m::Members>();
-  promise.delegate(system().spawn(list_decoder, std::move(members)), m::MembersQuery{});
+  promise.delegate(spawn_state<list_decoder>(node_, std::move(members)), m::MembersQuery{});
   return promise;
 }
 
@@ -481,31 +480,31 @@ void gossip_member::check_reachability() {
     log_once_in_a_while("a probe of " + last_tcp_ping_.text() +
                         " succeeded over TCP but not over UDP; a firewall may block UDP");
   if (found.is_udp_blocked)
-    raise_condition({.kind = "gossip",
-                     .subject = pool + " udp",
-                     .title = "Gossip over UDP fails on {node}",
-                     .cause = "Its probes in the " + pool + " pool get no UDP response"},
-                    std::chrono::seconds{15});
+    node_.conditions->raise({.kind = "gossip",
+                             .subject = pool + " udp",
+                             .title = "Gossip over UDP fails on {node}",
+                             .cause = "Its probes in the " + pool + " pool get no UDP response"},
+                            std::chrono::seconds{15});
   if (found.is_suspected)
-    raise_condition({.kind = "gossip",
-                     .subject = pool,
-                     .title = "Other members keep failing to reach {node}",
-                     .cause = "It is suspected again and again in the " + pool + " pool",
-                     .remedy = "advertise"},
-                    std::chrono::seconds{35});
+    node_.conditions->raise({.kind = "gossip",
+                             .subject = pool,
+                             .title = "Other members keep failing to reach {node}",
+                             .cause = "It is suspected again and again in the " + pool + " pool",
+                             .remedy = "advertise"},
+                            std::chrono::seconds{35});
 }
 
 void gossip_member::log_warnings() {
   if (const auto& conflict = output_.conflict; conflict && parts_->settings.network == "lan") {
     constexpr std::chrono::seconds beyond_retry_interval{40};
     const auto address = conflict->newcomer.text();
-    raise_condition({"node_conflict",
-                     address,
-                     "The agent at " + address + " has the node name or ID of the one at " +
-                         conflict->holder.text(),
-                     {},
-                     true},
-                    beyond_retry_interval);
+    node_.conditions->raise({"node_conflict",
+                             address,
+                             "The agent at " + address + " has the node name or ID of the one at " +
+                                 conflict->holder.text(),
+                             {},
+                             true},
+                            beyond_retry_interval);
   }
   for (const auto& text : output_.warnings)
     log_once_in_a_while(text);
@@ -572,7 +571,7 @@ result<void> read_snapshot(gossip_member::parts& made) {
 
 }  // namespace
 
-result<gossip_member_actor> spawn_gossip_member(caf::actor_system& system, io_thread& home,
+result<gossip_member_actor> spawn_gossip_member(const node_context& node,
                                                 gossip_member_settings settings) {
   auto made = std::make_shared<gossip_member::parts>();
   settings.pool.serf.keeps_key_file = !settings.key_file.empty();
@@ -584,7 +583,8 @@ result<gossip_member_actor> spawn_gossip_member(caf::actor_system& system, io_th
     return read.error();
   auto& pool = made->settings.pool;
   auto sockets = gossip_sockets::open(
-      home.context(), {made->settings.bind, pool.stream_timeout, pool.frames, made->ring.get()});
+      node.thread->context(),
+      {made->settings.bind, pool.stream_timeout, pool.frames, made->ring.get()});
   if (!sockets)
     return sockets.error();
   made->sockets = std::move(*sockets);
@@ -592,7 +592,7 @@ result<gossip_member_actor> spawn_gossip_member(caf::actor_system& system, io_th
     pool.advertise.port = made->sockets->local().port;
   if (auto valid = gossip::validate(pool); !valid)
     return valid.error();
-  return gossip_member_actor{system.spawn<gossip_member>(std::ref(home), std::move(made))};
+  return gossip_member_actor{node.system->spawn<gossip_member>(node, std::move(made))};
 }
 
 }  // namespace troupe::actors

@@ -50,7 +50,7 @@ class gossip_member : public io_actor<gossip_member_actor> {
     gossip::serf::recovered_snapshot recovered;
     std::unique_ptr<gossip::gossip_sockets> sockets;
   };
-  gossip_member(caf::actor_config& config, io_thread& home, std::shared_ptr<parts> made);
+  gossip_member(caf::actor_config& config, const node_context& node, std::shared_ptr<parts> made);
   ~gossip_member() override;
 
   const char* name() const override { return "gossip_member"; }
@@ -117,7 +117,6 @@ class gossip_member : public io_actor<gossip_member_actor> {
   void arm();
   template <class Message>
   void tell(const std::set<caf::strong_actor_ptr>& whom, Message what);
-  gossip::swim::time_point now() const;
 
   std::shared_ptr<parts> parts_;
   std::unique_ptr<gossip::gossip_pool> pool_;  // from make_behavior() on
@@ -148,8 +147,7 @@ class gossip_member : public io_actor<gossip_member_actor> {
 
 // Listens, and then runs on `home`, until an exit message; it does not leave the pool by itself.
 // Fails with errc::bad_request for settings out of range, or errc::io and a line for people.
-messages::result<gossip_member_actor> spawn_gossip_member(caf::actor_system& system,
-                                                          io_thread& home,
+messages::result<gossip_member_actor> spawn_gossip_member(const node_context& node,
                                                           gossip_member_settings settings);
 
 }  // namespace troupe::actors

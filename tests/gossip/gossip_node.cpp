@@ -283,7 +283,7 @@ int run(actors::gossip_member_settings settings) {
   actors::io_thread home(system);
   home.start();
   const auto name = settings.pool.serf.node_name;
-  auto pool = actors::spawn_gossip_member(system, home, std::move(settings));
+  auto pool = actors::spawn_gossip_member({&system, &home}, std::move(settings));
   if (!pool) {
     troupe::actors::log::error("{}", pool.error().detail);
     return 1;

@@ -107,7 +107,8 @@ struct live_members::parts {
     made.log_name = made.pool.serf.node_name;
     made.member_count = std::make_shared<std::atomic<std::size_t>>(0);
     counts.push_back(made.member_count);
-    auto spawned = actors::spawn_gossip_member(*system, *homes[home_of(number)], std::move(made));
+    auto spawned =
+        actors::spawn_gossip_member({&*system, homes[home_of(number)].get()}, std::move(made));
     if (!spawned)
       return spawned.error();
     members.push_back(*spawned);

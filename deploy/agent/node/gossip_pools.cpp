@@ -214,7 +214,7 @@ result<std::unique_ptr<gossip_pools>> gossip_pools::start(const actors::node_con
         made->identities_.emplace_back(std::make_shared<actors::latest<gossip::pool_identity>>(
             std::make_shared<const gossip::pool_identity>()));
     made->are_encrypted_ = made->are_encrypted_ || !settings->keys.empty();
-    return actors::spawn_gossip_member(*node.system, *node.thread, std::move(*settings));
+    return actors::spawn_gossip_member(node, std::move(*settings));
   };
   auto lan = open(lan_plan(config, node.id));
   if (!lan)
