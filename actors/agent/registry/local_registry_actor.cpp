@@ -421,7 +421,7 @@ void local_registry_state::take_result(const local_state::check_entry& check,
   const auto& id = check.shown.check_id();
   // A check is critical until it has run: its first result is said, too.
   const bool is_first = status == "critical" && check.shown.output().empty();
-  const bool was_awaited = awaited_.erase(id) > 0;
+  const bool was_awaited = startup_.note_result(id);
   const bool is_turned = is_first || was_awaited || check.status() != status;
   if (!state_->update_check(id, status, output, now()) && !was_awaited)
     return;
@@ -511,7 +511,7 @@ void local_registry_state::answer_waiters() {
 
 local_registry_state::time_point local_registry_state::next_deadline() const {
   auto next = std::min({core_->next_deadline(), state_->next_deadline(), central_.next_deadline(),
-                        reap_due_, startup_ends_});
+                        reap_due_, startup_.next_deadline()});
   for (const auto& waiter : waiters_)
     next = std::min({next, waiter.deadline, waiter.token_expires});
   for (const auto& waiter : change_waiters_)

@@ -125,7 +125,8 @@ void local_registry_state::turn() {
     read_catalog();
   // Checks without a result would go out as critical before they could adopt the catalog's status.
   // An agent that leaves would register again what the leader has just removed.
-  if (duties.send_changes && ((!has_read_catalog_ && !awaited_.empty()) || needs_.is_leaving()))
+  if (duties.send_changes &&
+      ((!has_read_catalog_ && startup_.awaits_results()) || needs_.is_leaving()))
     core_->on_sent(send_outcome::failed, now());
   else if (duties.send_changes)
     send_changes();
@@ -150,7 +151,7 @@ void local_registry_state::read_catalog_services(m::HealthChecks checks) {
   self_->request(needs_.router, timeout_after_hold(catalog_margin), std::move(query))
       .then(
           [this, checks = std::move(checks)](const m::NodeServices& services) {
-            note_servers_reached();
+            startup_.note_servers_reached(now());
             note_node_health(checks, services);
             // Else they may be for another node, which lives under this name.
             if (services.node().id() == settings_.node.id()) {
@@ -186,7 +187,7 @@ void local_registry_state::catalog_unread(const caf::error& why) {
   if (reached_no_leader(from_caf(why).code))
     core_->on_no_leader();
   if (!means_outage(from_caf(why)))
-    note_servers_reached();
+    startup_.note_servers_reached(now());
   const bool is_denied = from_caf(why).code == errc::forbidden &&
                          from_caf(why).reason != m::error_reason::acl_unavailable;
   if (is_denied)

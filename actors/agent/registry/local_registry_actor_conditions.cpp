@@ -22,7 +22,7 @@ bool local_registry_state::proves_failure(const local_state::check_entry& check)
   if (check.shown.status() != "critical" || check.shown.service_id().empty())
     return false;
   if (state_->aliases().contains(check.shown.check_id())) {
-    return is_local_alias(check.definition) &&
+    return is_local_alias(check.definition, settings_.node.node()) &&
            std::ranges::any_of(
                state_->checks_of(check.definition.alias_service()), [this](const auto& id) {
                  return !state_->aliases().contains(id) && proves_failure(*state_->find_check(id));

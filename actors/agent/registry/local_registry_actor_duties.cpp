@@ -101,12 +101,12 @@ void local_registry_state::apply(const planned_check& planned, const sync_creden
   if (origin == definition_origin::configuration)
     forget_file(&registry_store::remove_definition, id);
   const auto* check = state_->find_check(id);
-  if (is_new && check->shown.type() == "ttl" && (is_restoring_ || !check->sets_tags()))
+  if (is_new && check->shown.type() == "ttl" && (startup_.is_restoring() || !check->sets_tags()))
     restore_report(*check);
-  if (is_restoring_)
-    await_first_result(*check);
+  if (startup_.is_restoring())
+    startup_.await_first_result(*state_, *check, now());
   else if (check->shown.type() == "ttl" && !check->sets_tags())
-    forget_startup_check(id);
+    startup_.forget(id);
   if (!keeps_prober)
     start_prober(*check);
   tell_aliases(check->shown.service_id());
@@ -133,7 +133,7 @@ void local_registry_state::drop_service(const std::string& id, const std::string
   for (const auto& check : gone.checks) {
     forget_file(&registry_store::remove_check, check);
     stop_prober(check);
-    forget_startup_check(check);
+    startup_.forget(check);
   }
   for (const auto& service : gone.services) {
     unhosted_.erase(service);
@@ -153,7 +153,7 @@ void local_registry_state::drop_check(const std::string& id, const std::string& 
   exposed_->note_service(service);
   forget_file(&registry_store::remove_check, id);
   stop_prober(id);
-  forget_startup_check(id);
+  startup_.forget(id);
   tell_aliases(service);
   answer_waiters();
 }
@@ -201,9 +201,9 @@ void local_registry_state::start_prober(const local_state::check_entry& check) {
        .alias_readers = state_->aliases().contains(id) ? alias_readers(check) : contexts(),
        .exposed_address = exposed_->address_of(id),
        .rerouted = exposed_->rerouted(check.definition),
-       .early_run = early_run_of(id)});
+       .early_run = startup_.early_run_of(*state_, id, now())});
   probers_.insert_or_assign(id, prober{std::move(handle), started});
-  if (is_local_alias(check.definition))
+  if (is_local_alias(check.definition, settings_.node.node()))
     tell_alias(check);
 }
 
@@ -215,24 +215,19 @@ void local_registry_state::stop_prober(const std::string& check_id) {
   probers_.erase(found);
 }
 
-bool local_registry_state::is_local_alias(const m::CheckDefinition& check) const {
-  return check.alias_node().empty() ? !check.alias_service().empty()
-                                    : check.alias_node() == settings_.node.node();
-}
-
 void local_registry_state::tell_aliases(const std::string& service_id) {
   for (const auto& id : state_->aliases()) {
     const auto& entry = *state_->find_check(id);
     const auto& alias = entry.definition;
     const bool concerned = service_id.empty() || alias.alias_service() == service_id;
-    if (concerned && is_local_alias(alias))
+    if (concerned && is_local_alias(alias, settings_.node.node()))
       tell_alias(entry);
   }
 }
 
 void local_registry_state::tell_alias(const local_state::check_entry& alias) {
   const auto found = probers_.find(alias.shown.check_id());
-  if (found == probers_.end() || alias_must_wait(alias))
+  if (found == probers_.end() || startup_.alias_must_wait(*state_, alias))
     return;
   m::CheckStates states;
   const auto& target = alias.definition.alias_service();

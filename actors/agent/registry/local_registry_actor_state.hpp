@@ -31,6 +31,7 @@
 #include "actors/agent/registry/orders.hpp"
 #include "actors/agent/registry/port_owners.hpp"
 #include "actors/agent/registry/registry_store.hpp"
+#include "actors/agent/registry/startup_checks.hpp"
 #include "actors/rpc/freshness.hpp"
 #include "actors/rpc/hold_timeout.hpp"
 #include "actors/runtime/next_tick.hpp"
@@ -235,16 +236,9 @@ class local_registry_state {
 
   // -- the first results after a start -------------------------------------------------
 
-  void await_first_result(const local_state::check_entry& check);
   void end_restoring();
   void start_held_probers();
-  void note_servers_reached();
-  std::optional<std::chrono::nanoseconds> early_run_of(const std::string& check_id) const;
-  void forget_startup_check(const std::string& check_id);
   void adopt_statuses(const m::HealthChecks& catalog, const m::NodeServices& services);
-  bool is_local_alias(const m::CheckDefinition& check) const;
-  bool alias_target_has_failed(const local_state::check_entry& alias) const;
-  bool alias_must_wait(const local_state::check_entry& alias) const;
   void end_startup_if_due();
 
   // -- proxies and gateways ----------------------------------------------------------
@@ -335,10 +329,7 @@ class local_registry_state {
   std::optional<registry_store> store_;
   std::vector<m::KeptCheck> kept_checks_;  // until the configuration is known
   bool is_configured_ = false;
-  bool is_restoring_ = true;  // until the configured and the persisted checks are registered
-  std::map<std::string, time_point> early_runs_;  // of the checks that the agent started with
-  std::set<std::string> awaited_;                 // those of them that have no result yet
-  time_point startup_ends_ = time_point::max();   // both are cleared then
+  startup_checks startup_;
   order_book orders_;
   std::map<std::string, prober> probers_;  // by check
   std::vector<hash_waiter> waiters_;

@@ -145,9 +145,9 @@ void local_registry_state::await_newer_result(const local_state::check_entry& ch
   answer_waiters();
   if (check.shown.type() == "ttl")
     return keep_report(id);
-  early_runs_[id] = now();
+  startup_.add_early_run(id, now());
   start_prober(check);
-  early_runs_.erase(id);
+  startup_.remove_early_run(id);
 }
 
 }  // namespace troupe::actors

@@ -250,6 +250,11 @@ class local_state {
   bool acls_enabled_ = false;
 };
 
+// Whether it is an alias of `node`, or of a service there.
+inline bool is_local_alias(const messages::CheckDefinition& check, const std::string& node) {
+  return check.alias_node().empty() ? !check.alias_service().empty() : check.alias_node() == node;
+}
+
 // The check that stands for maintenance of the node (service null) or of a service. An empty reason
 // becomes Consul's default text.
 planned_check maintenance_check(std::string_view node, const messages::NodeService* service,
