@@ -95,7 +95,7 @@ local_registry_actor::behavior_type local_registry_state::start(local_registry_s
       random_);
   core_.emplace(settings_.anti_entropy, random_, now());
   exposed_.emplace(settings_.expose_ports);
-  reap_due_ = now() + settings_.reap_interval;
+  reaper_.emplace(settings_.reap_interval, now());
   subscribe_to_acl_changes();
   restore_ports({});
   restore_services();
@@ -461,11 +461,7 @@ local_registry_state::time_point local_registry_state::now() const {
 }
 
 void local_registry_state::reap() {
-  if (now() < reap_due_)
-    return;
-  reap_due_ = now() + settings_.reap_interval;
-  report_reaped();
-  const auto services = state_->to_be_reaped(now());
+  const auto services = reaper_->take_due(*state_, now());
   for (const auto& id : services)
     drop_service(id);
   if (!services.empty())
@@ -511,7 +507,7 @@ void local_registry_state::answer_waiters() {
 
 local_registry_state::time_point local_registry_state::next_deadline() const {
   auto next = std::min({core_->next_deadline(), state_->next_deadline(), central_.next_deadline(),
-                        reap_due_, startup_.next_deadline()});
+                        reaper_->next_deadline(), startup_.next_deadline()});
   for (const auto& waiter : waiters_)
     next = std::min({next, waiter.deadline, waiter.token_expires});
   for (const auto& waiter : change_waiters_)

@@ -160,7 +160,7 @@ void local_registry_state::read_catalog_services(m::HealthChecks checks) {
             }
             compare_with_catalog(*state_, settings_.node, services, checks);
             read_failures_.on_success();
-            report_rejections(true);
+            rejections_.report(*state_, true);
             // An insufficient token should show now, not when a check first fails.
             const bool uses_acls = state_->acls_enabled() || !own_token(*needs_.tokens).empty();
             if (uses_acls && !std::exchange(tokens_are_tested_, true))
@@ -282,7 +282,7 @@ void local_registry_state::send_next_steps() {
     write_failures_.on_failure(anti_entropy_task, sending_.why, longest_sync_pause);
   else
     write_failures_.on_success();
-  report_rejections(false);
+  rejections_.report(*state_, false);
   if (sending_.needs_second_round && sending_.outcome == send_outcome::done) {
     core_->on_local_change();
     for (auto& waiter : change_waiters_)
@@ -319,12 +319,11 @@ void local_registry_state::on_proposed(const step_group& group, const m::Command
     if (refusal.empty()) {
       mark_done(*state_, step);
       log_done(step);
-      for (const auto& mark : step.marks)
-        rejections_.erase({mark.what, mark.id});
+      rejections_.note_accepted(step);
       note_sync_context(step, context);
     } else {
       log::warn("agent: the catalog rejected an update: {}{}", refusal, items_of(step));
-      note_rejection(step, {errc::failed, refusal});
+      rejections_.note_rejection(step, {errc::failed, refusal});
       sending_.outcome = std::max(sending_.outcome, send_outcome::refused);
     }
   }
@@ -361,11 +360,11 @@ void local_registry_state::on_not_proposed(const caf::error& why, const step_gro
   // What is refused for itself would only be refused again, and hold up other changes; the next
   // comparison finds the item.
   if (failed.reason == m::error_reason::quota_exceeded) {  // another instance may leave soon
-    note_rejection(sending_.steps[group.front()], failed);
+    rejections_.note_rejection(sending_.steps[group.front()], failed);
     sending_.outcome = std::max(sending_.outcome, send_outcome::refused);
   } else if (is_for_itself) {
     mark_done(*state_, sending_.steps[group.front()]);
-    note_rejection(sending_.steps[group.front()], failed);
+    rejections_.note_rejection(sending_.steps[group.front()], failed);
   } else {
     sending_.outcome = send_outcome::failed;
     sending_.why = failed;
@@ -374,7 +373,7 @@ void local_registry_state::on_not_proposed(const caf::error& why, const step_gro
 }
 
 void local_registry_state::on_denied(const sync_step& step, const std::string& why) {
-  note_rejection(step, {errc::forbidden, why});
+  rejections_.note_rejection(step, {errc::forbidden, why});
   mark_failed_as_node(step);
   for (const auto& mark : step.marks) {
     report_denied(mark, why);

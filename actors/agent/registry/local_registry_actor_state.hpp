@@ -31,11 +31,12 @@
 #include "actors/agent/registry/orders.hpp"
 #include "actors/agent/registry/port_owners.hpp"
 #include "actors/agent/registry/registry_store.hpp"
+#include "actors/agent/registry/service_reaper.hpp"
 #include "actors/agent/registry/startup_checks.hpp"
+#include "actors/agent/registry/sync_rejections.hpp"
 #include "actors/rpc/freshness.hpp"
 #include "actors/rpc/hold_timeout.hpp"
 #include "actors/runtime/next_tick.hpp"
-#include "actors/telemetry/conditions.hpp"
 #include "messages/limits.hpp"
 #include "messages/proposal.pb.h"
 
@@ -95,15 +96,6 @@ class local_registry_state {
     m::failure why = {};  // of send_outcome::failed
     bool with_acls = false;
     bool needs_second_round = false;
-  };
-  struct rejection {
-    m::failure why;
-    bool hides_failure = false;  // of a critical check: the node could not mark its instance either
-  };
-  struct reaped_service {
-    std::string id;
-    time_point until;
-    held_conditions condition;
   };
   using contexts = std::vector<m::RequestContext>;
 
@@ -288,12 +280,8 @@ class local_registry_state {
   void steps_ended();
 
   // -- conditions ------------------------------------------------------------------
-  void note_rejection(const sync_step& step, const m::failure& why);
-  bool proves_failure(const local_state::check_entry& check) const;
   void mark_failed_as_node(const sync_step& denied);
-  void report_rejections(bool was_compared);
   void check_service_tokens();
-  void report_reaped();
   bool dismiss_reaped(const m::RequestContext& context, const std::string& id);
 
   // -- time ------------------------------------------------------------------------
@@ -340,12 +328,10 @@ class local_registry_state {
   sending sending_;
   failure_streak read_failures_;
   failure_streak write_failures_;
-  std::map<std::pair<sync_item, std::string>, rejection> rejections_;
-  held_conditions rejection_conditions_;
-  std::map<std::string, reaped_service> reaped_;  // by name
-  std::uint64_t rounds_ = 0;                      // of commands, begun so far
+  sync_rejections rejections_;
+  std::optional<service_reaper> reaper_;
+  std::uint64_t rounds_ = 0;  // of commands, begun so far
   bool sending_now_ = false;
-  time_point reap_due_ = time_point::max();
   next_tick<m::RegistryTick> tick_;
   std::uint64_t seen_join_index_ = 0;
   std::set<std::string> seen_checks_;   // with ACLs: those in the last answer of the catalog
