@@ -97,7 +97,6 @@ local_registry_actor::behavior_type local_registry_state::start(local_registry_s
   exposed_.emplace(settings_.expose_ports);
   reaper_.emplace(settings_.reap_interval, now());
   subscribe_to_acl_changes();
-  restore_ports({});
   restore_services();
   return {
       // From the gateway.
@@ -152,7 +151,7 @@ caf::result<m::Done> local_registry_state::on_register_service(const m::Register
     return to_caf(allowed.error());
   if (auto storable = check_storable(needs_, *plan); !storable)
     return to_caf(storable.error());
-  if (auto kept = keep(*plan, request); !kept)
+  if (auto kept = files_.keep(*state_, *plan, request); !kept)
     return to_caf(kept.error());
   apply(*plan, by_api, token_fallback::default_token, request.replace_existing_checks());
   std::set<std::string> services{plan->main.service.id()};
@@ -205,7 +204,7 @@ caf::result<m::Done> local_registry_state::on_register_check(const m::RegisterCh
     if (auto unlisted = unlist_tags_of(*replaced, request.context(), definition); !unlisted)
       return to_caf(unlisted.error());
   }
-  if (auto kept = keep(*planned, credential); !kept)
+  if (auto kept = files_.keep(*planned, credential); !kept)
     return to_caf(kept.error());
   apply(*planned, credential, by_api);
   answer_waiters();
@@ -440,13 +439,12 @@ void local_registry_state::take_result(const local_state::check_entry& check,
 void local_registry_state::on_tick(const m::RegistryTick& tick) {
   tick_.came(now());
   on_acl_change(tick);
-  note_sidecar_problems(tick);
+  ports_->note_sidecar_problems(*state_, tick);
   if (tick.listeners_opened())
     start_held_probers();
   if (state_->tick(now()))
     core_->on_local_change();
-  if (ports_are_unsaved_)
-    save_ports();
+  files_.retry_unsaved_ports();
   reap();
   end_startup_if_due();
   answer_waiters();

@@ -39,9 +39,9 @@ caf::result<m::Done> local_registry_state::on_configured(const m::ConfiguredDefi
   drop_unnamed(*named);
   // Planned once more: the sidecars' ports depend on each other, and on what was dropped.
   auto context = plan_context(configured);
-  context.sidecar_port = [ports = assign_sidecar_ports(all)](const std::string& id) {
-    return ports.at(id);
-  };
+  const auto ports = ports_->assign_sidecar_ports(*state_, all, files_.sidecar_ports());
+  files_.keep_sidecar_ports(ports);
+  context.sidecar_port = [&ports](const std::string& id) { return ports.at(id); };
   for (const auto& service : all.services()) {
     if (const auto plan = plan_service(service, context))
       apply(*plan, configured, token_fallback::configuration, false);

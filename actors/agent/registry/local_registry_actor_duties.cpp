@@ -38,7 +38,7 @@ service_plan_context local_registry_state::plan_context(definition_origin origin
           .origin = origin,
           .sidecar_port =
               [this](const std::string& id) {
-                return state_->sidecar_port(id, ports_->claimed_ports());
+                return state_->sidecar_port(id, ports_->owners().claimed_ports());
               },
           .sidecar_ports = settings_.sidecar_ports,
           .hosted_sidecars = settings_.hosted_sidecars,
@@ -71,11 +71,11 @@ void local_registry_state::apply(const planned_service& planned, definition_orig
   for (const auto& warning : planned.warnings)
     log::warn("agent: {}", warning);
   state_->put_service(planned, origin, sidecar, fallback);
-  unhosted_.erase(planned.service.id());
-  note_ports(planned.service.id());
+  files_.forget_unhosted(planned.service.id());
+  ports_->note_service(*state_, planned.service.id());
   exposed_->note_service(planned.service.id());
   if (origin == definition_origin::configuration)
-    forget_file(&registry_store::remove_service, planned.service.id());
+    files_.forget_file(&registry_store::remove_service, planned.service.id());
   for (const auto& check : planned.checks)
     apply(check, {planned.token, fallback}, origin);
   if (planned.checks.empty())  // by whom aliases would have been told
@@ -99,7 +99,7 @@ void local_registry_state::apply(const planned_check& planned, const sync_creden
   state_->set_exposed_port(id, exposed_->port_of(id));
   exposed_->note_check(id, planned.shown.service_id());
   if (origin == definition_origin::configuration)
-    forget_file(&registry_store::remove_definition, id);
+    files_.forget_file(&registry_store::remove_definition, id);
   const auto* check = state_->find_check(id);
   if (is_new && check->shown.type() == "ttl" && (startup_.is_restoring() || !check->sets_tags()))
     restore_report(*check);
@@ -129,15 +129,15 @@ void local_registry_state::drop_service(const std::string& id, const std::string
   const auto gone = state_->remove_service(id, token);
   // The service's file goes first: a check without its service is passed over at the next start.
   for (const auto& service : gone.services)
-    forget_file(&registry_store::remove_service, service);
+    files_.forget_file(&registry_store::remove_service, service);
   for (const auto& check : gone.checks) {
-    forget_file(&registry_store::remove_check, check);
+    files_.forget_file(&registry_store::remove_check, check);
     stop_prober(check);
     startup_.forget(check);
   }
   for (const auto& service : gone.services) {
-    unhosted_.erase(service);
-    note_ports(service);
+    files_.forget_unhosted(service);
+    ports_->note_service(*state_, service);
     exposed_->note_service(service);
     tell_aliases(service);
   }
@@ -151,7 +151,7 @@ void local_registry_state::drop_check(const std::string& id, const std::string& 
   const std::string service = check->shown.service_id();
   state_->remove_check(id, token);
   exposed_->note_service(service);
-  forget_file(&registry_store::remove_check, id);
+  files_.forget_file(&registry_store::remove_check, id);
   stop_prober(id);
   startup_.forget(id);
   tell_aliases(service);
@@ -166,7 +166,7 @@ m::result<void> local_registry_state::set_maintenance(const m::NodeService* serv
   if (enable == (state_->find_check(id) != nullptr))
     return {};
   if (enable) {
-    if (auto kept = keep(check, credential); !kept)
+    if (auto kept = files_.keep(check, credential); !kept)
       return kept;
     apply(check, credential, definition_origin::api);
   } else {

@@ -2,8 +2,6 @@
 #include <algorithm>
 #include <utility>
 
-#include <google/protobuf/util/message_differencer.h>
-
 #include "actors/agent/registry/local_registry_actor_state.hpp"
 #include "actors/config_entry/requests.hpp"
 #include "actors/runtime/errors.hpp"
@@ -12,21 +10,13 @@
 
 namespace troupe::actors {
 
-namespace {
-
-bool same_message(const google::protobuf::Message& a, const google::protobuf::Message& b) {
-  return google::protobuf::util::MessageDifferencer::Equals(a, b);
-}
-
-}  // namespace
-
 void local_registry_state::follow_proxies() {
   for (const auto& id : state_->take_changed_proxies()) {
-    unreported_.insert(id);
+    reports_.note_change(id);
     exposed_->note_proxy(id);
     if (!state_->proxies().contains(id)) {
       central_.forget(id);
-      sync_contexts_.erase(id);
+      reports_.forget_sync_context(id);
     } else if (settings_.central_service_config) {
       central_.follow(id, m::central_config_query(state_->registered_service(id)),
                       central_config_readers(id));
@@ -59,7 +49,8 @@ void local_registry_state::expose_checks() {
         "agent: No port is free from ports.expose_min_port to ports.expose_max_port; probing the "
         "check directly: check={}",
         id);
-  unreported_.insert(changes.proxies.begin(), changes.proxies.end());
+  for (const auto& id : changes.proxies)
+    reports_.note_change(id);
   if (!changes.checks.empty())
     core_->on_local_change();
 }
@@ -89,7 +80,7 @@ void local_registry_state::query_central_config(const std::string& id,
 }
 
 void local_registry_state::on_central_config(const std::string& id, bool is_changed) {
-  unreported_.insert(id);
+  reports_.note_change(id);
   const bool is_released = state_->is_held(id) && !central_.blocks_sync(id);
   if (is_released) {
     state_->hold_service(id, false);
@@ -99,7 +90,7 @@ void local_registry_state::on_central_config(const std::string& id, bool is_chan
     }
   }
   if (is_changed) {
-    note_ports(id);
+    ports_->note_service(*state_, id);
     exposed_->note_proxy(id);
     answer_waiters();
   }
@@ -113,8 +104,7 @@ void local_registry_state::note_sync_context(const sync_step& step,
   for (const auto& mark : step.marks) {
     if (mark.what != sync_item::service || !state_->proxies().contains(mark.id))
       continue;
-    sync_contexts_[mark.id] = accepted;
-    unreported_.insert(mark.id);
+    reports_.note_sync_context(mark.id, accepted);
     central_.retry(mark.id);  // a token that was denied may be valid by now
   }
 }
@@ -123,42 +113,21 @@ m::LocalProxy local_registry_state::local_proxy(const std::string& id) const {
   m::LocalProxy proxy;
   *proxy.mutable_service() = *state_->find_service(id);
   exposed_->add_paths(*proxy.mutable_service());
-  if (const auto lost = ports_->conflicts().find(id); lost != ports_->conflicts().end())
+  const auto& conflicts = ports_->owners().conflicts();
+  if (const auto lost = conflicts.find(id); lost != conflicts.end())
     proxy.set_refusal(lost->second.text(true));
   proxy.set_lacks_central_config(central_.is_unknown(id));
   *proxy.mutable_registered() = state_->registered_service(id).proxy();
-  const auto candidates = contexts_for(state_->credential_of(id));
-  *proxy.mutable_caller() = candidates.front();
-  const auto accepted = sync_contexts_.find(id);
-  for (const auto& candidate : candidates) {
-    if (accepted != sync_contexts_.end() && same_message(candidate, accepted->second))
-      *proxy.mutable_caller() = candidate;
-  }
+  *proxy.mutable_caller() = reports_.caller_of(id, contexts_for(state_->credential_of(id)));
   return proxy;
 }
 
-// The first report is complete, so that its receiver may take other IDs to be unknown.
 void local_registry_state::report_proxies() {
   if (!needs_.on_proxies)
-    unreported_.clear();
-  if (!needs_.on_proxies || (!has_reported_ && central_.has_pending()))
-    return;
-  m::LocalProxies report;
-  std::erase_if(unreported_, [&](const std::string& id) {
-    if (central_.is_pending(id))
-      return false;
-    if (!state_->proxies().contains(id)) {
-      if (reported_.erase(id) != 0)
-        report.add_removed(id);
-    } else if (auto proxy = local_proxy(id); !same_message(proxy, reported_[id])) {
-      *report.add_changed() = proxy;
-      reported_[id] = std::move(proxy);
-    }
-    return true;
-  });
-  const bool is_first = !std::exchange(has_reported_, true);
-  if (is_first || !report.changed().empty() || !report.removed().empty())
-    needs_.on_proxies(std::move(report));
+    return reports_.discard_changes();
+  const auto build = [this](const std::string& id) { return local_proxy(id); };
+  if (auto report = reports_.take_report(*state_, central_, build))
+    needs_.on_proxies(*std::move(report));
 }
 
 }  // namespace troupe::actors

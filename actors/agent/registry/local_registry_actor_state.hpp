@@ -29,8 +29,9 @@
 #include "actors/agent/registry/local_state.hpp"
 #include "actors/agent/registry/node_failures.hpp"
 #include "actors/agent/registry/orders.hpp"
-#include "actors/agent/registry/port_owners.hpp"
-#include "actors/agent/registry/registry_store.hpp"
+#include "actors/agent/registry/proxy_ports.hpp"
+#include "actors/agent/registry/proxy_reports.hpp"
+#include "actors/agent/registry/registry_files.hpp"
 #include "actors/agent/registry/service_reaper.hpp"
 #include "actors/agent/registry/startup_checks.hpp"
 #include "actors/agent/registry/sync_rejections.hpp"
@@ -162,7 +163,6 @@ class local_registry_state {
 
   // -- updates of tags and metadata ----------------------------------------------
 
-  using services_by_id = std::map<std::string, m::NodeService>;
   // The service must exist.
   caf::result<m::Done> on_update_service(const m::RequestContext& context, const std::string& id,
                                          const m::ServiceUpdate& update);
@@ -173,7 +173,6 @@ class local_registry_state {
 
   m::result<m::NodeService> plan_update(const caller& who, const std::string& id,
                                         const m::ServiceUpdate& update) const;
-  m::result<void> keep_updated(const std::string& id, const services_by_id& updated);
 
   // -- tags that checks own --------------------------------------------------------
   // `successor`: the definition that replaces the check, if any.
@@ -204,14 +203,7 @@ class local_registry_state {
 
   // -- files ---------------------------------------------------------------------
 
-  m::result<void> keep(const service_plan& plan, const m::RegisterService& request);
-  m::result<void> keep(const planned_check& planned, const sync_credential& credential);
-  static m::KeptCheck kept_check(const planned_check& planned, const sync_credential& credential);
-  // With the `hosted` that restore_service() has removed.
-  m::ServiceDefinition kept_definition(m::NodeService service, const std::string& token) const;
   void keep_report(const std::string& check_id);
-  using removal = m::result<void> (registry_store::*)(std::string_view id) const;
-  void forget_file(removal remove, const std::string& id);
   void restore_services();
   void restore_checks();
   void restore_service(const m::KeptService& kept);
@@ -246,16 +238,9 @@ class local_registry_state {
 
   // -- ports ---------------------------------------------------------------------------
 
-  // The service was registered, changed or removed.
-  void note_ports(const std::string& id);
   m::result<void> permit_ports(const m::RequestContext& context, const service_plan& plan) const;
   void decide_ports();
-  void note_sidecar_problems(const m::RegistryTick& report);
   void show_problem(const std::string& id, const std::string& problem);
-  std::map<std::string, int> assign_sidecar_ports(const m::ConfiguredDefinitions& all);
-  void restore_ports(m::KeptPorts kept);
-  void keep_ports(m::KeptPorts kept);
-  void save_ports();
 
   // -- anti-entropy ------------------------------------------------------------------
 
@@ -303,19 +288,10 @@ class local_registry_state {
   node_failures failures_;
   std::uint64_t health_read_at_ = 0;
   std::optional<exposed_checks> exposed_;
-  std::optional<port_owners> ports_;
-  m::KeptPorts kept_ports_;
-  bool ports_are_unsaved_ = false;
-  std::set<std::string> unhosted_;  // persisted as hosted, which the settings now forbid
-  std::map<std::string, std::string> sidecar_problems_;  // as the hosted ones report them
-  std::set<std::string> with_problem_;             // services that have the check of a problem
-  std::set<std::string> unreported_;               // proxies that may differ from `reported_`
-  std::map<std::string, m::LocalProxy> reported_;  // to on_proxies
-  std::map<std::string, m::RequestContext> sync_contexts_;  // by proxy: what the catalog accepted
-  bool has_reported_ = false;
+  std::optional<proxy_ports> ports_;
+  proxy_reports reports_;
   bool has_read_catalog_ = false;
-  std::optional<registry_store> store_;
-  std::vector<m::KeptCheck> kept_checks_;  // until the configuration is known
+  registry_files files_;
   bool is_configured_ = false;
   startup_checks startup_;
   order_book orders_;

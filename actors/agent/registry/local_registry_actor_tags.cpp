@@ -82,8 +82,8 @@ void local_registry_state::adopt_tags_of(const local_state::check_entry& check,
                                          const m::NodeServices& services) {
   const auto& health = node_health_in(catalog);
   // The agent's token may not read the service. A report from before 0.13.0 has no fence.
-  const auto report = store_ && check.shown.type() == "ttl" && services.meta().filtered()
-                          ? store_->load_state(check.shown.check_id())
+  const auto report = check.shown.type() == "ttl" && services.meta().filtered()
+                          ? files_.load_report(check.shown.check_id())
                           : std::nullopt;
   const bool is_current =
       report && health.status() == "passing" &&

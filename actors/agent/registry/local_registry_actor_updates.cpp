@@ -39,14 +39,14 @@ m::result<std::set<std::string>> local_registry_state::apply_update(
     if (inherited.ByteSizeLong() != 0)
       updates.emplace(sidecar->service.id(), std::move(inherited));
   }
-  services_by_id results;
+  registry_files::services_by_id results;
   for (const auto& [each, change] : updates) {
     auto result = plan_update(**who, each, change);
     if (!result)
       return result.error();
     results.emplace(each, *std::move(result));
   }
-  if (auto kept = keep_updated(id, results); !kept)
+  if (auto kept = files_.keep_updated(*state_, id, results); !kept)
     return kept.error();
   std::set<std::string> ids;
   for (const auto& [each, service] : results) {
@@ -74,27 +74,6 @@ m::result<m::NodeService> local_registry_state::plan_update(const caller& who,
                           " is defined in a configuration file: edit the file and reload the "
                           "agent, or register the service through the API"};
   return updated_service(state_->registered_service(id), update);
-}
-
-// A service and its sidecar share a file, so both change or neither does.
-m::result<void> local_registry_state::keep_updated(const std::string& id,
-                                                   const services_by_id& updated) {
-  if (!store_)
-    return {};
-  const auto definition_of = [&](const std::string& each, const std::string& token) {
-    const auto found = updated.find(each);
-    return kept_definition(
-        found == updated.end() ? state_->registered_service(each) : found->second, token);
-  };
-  const auto& owner = state_->persisted_with(id);
-  m::KeptService kept;
-  kept.set_token(owner.credential.token);
-  kept.set_token_is_recorded(owner.credential.fallback == token_fallback::default_token);
-  *kept.mutable_service() = definition_of(owner.service.id(), {});
-  if (const auto* sidecar = state_->find_sidecar(owner.service.id()))
-    *kept.mutable_service()->mutable_connect()->mutable_sidecar_service() =
-        definition_of(sidecar->service.id(), sidecar->credential.token);
-  return store_->save(kept);
 }
 
 }  // namespace troupe::actors
