@@ -6,11 +6,9 @@
 #include "actors/authorization/own_request.hpp"
 #include "actors/catalog/requests.hpp"
 #include "actors/rpc/freshness.hpp"
-#include "actors/rpc/results/checks_digest.hpp"
 #include "actors/rpc/writes.hpp"
 #include "actors/runtime/errors.hpp"
 #include "actors/telemetry/log.hpp"
-#include "messages/catalog/check_ids.hpp"
 #include "messages/error_reason.hpp"
 
 namespace troupe::actors {
@@ -18,10 +16,6 @@ namespace troupe::actors {
 namespace {
 
 using m::errc;
-
-// Commands of one round under way at once: enough to hide the round trip, few enough that a node
-// with a thousand services does not crowd out the others.
-constexpr std::size_t commands_under_way_max = 32;
 
 // How long the answer to a registration waits for the catalog to have it.
 constexpr std::chrono::seconds change_answer_max{3};
@@ -31,16 +25,6 @@ constexpr auto longest_sync_pause = 2 * m::limits::anti_entropy_retry_max;  // w
 
 bool reached_no_leader(errc code) {
   return code == errc::no_leader || code == errc::not_sent;
-}
-
-// When the leader registered the node; 0 if it has not. A watch can miss the node's removal, but
-// this index differs afterwards.
-std::uint64_t join_index_of(const m::HealthChecks& catalog) {
-  for (const auto& check : catalog.checks()) {
-    if (check.check_id() == m::serf_health_id)
-      return check.create_index();
-  }
-  return 0;
 }
 
 void mark_all_unsynced(local_state& state) {
@@ -85,7 +69,7 @@ void local_registry_state::changed() {
 }
 
 caf::result<m::Done> local_registry_state::changed_by_request(std::set<std::string> services) {
-  const std::uint64_t round = rounds_ + 1;
+  const std::uint64_t round = rounds_.next();
   changed();
   // Nobody waits while there is no way to a server: the change is kept, and sent once there is.
   if (!core_->reaches_catalog())
@@ -99,7 +83,7 @@ caf::result<m::Done> local_registry_state::changed_by_request(std::set<std::stri
 }
 
 void local_registry_state::answer_change_waiters() {
-  const std::uint64_t ended = sending_now_ ? rounds_ - 1 : rounds_;
+  const std::uint64_t ended = rounds_.last_ended();
   std::erase_if(change_waiters_, [&](change_waiter& waiter) {
     if ((waiter.round > ended || !waiter.held.empty()) && now() < waiter.deadline)
       return false;
@@ -126,7 +110,7 @@ void local_registry_state::turn() {
   // Checks without a result would go out as critical before they could adopt the catalog's status.
   // An agent that leaves would register again what the leader has just removed.
   if (duties.send_changes &&
-      ((!has_read_catalog_ && startup_.awaits_results()) || needs_.is_leaving()))
+      ((!seen_.was_read() && startup_.awaits_results()) || needs_.is_leaving()))
     core_->on_sent(send_outcome::failed, now());
   else if (duties.send_changes)
     send_changes();
@@ -137,7 +121,7 @@ void local_registry_state::turn() {
 
 // The checks first: what changes between the two is news to the watch, which begins there.
 void local_registry_state::read_catalog() {
-  health_read_at_ = 0;  // an index may go back, and this read is newer than all before it
+  seen_.begin_read();
   auto query = as_this_node<m::NodeChecksQuery>();
   query.set_node(settings_.node.node());
   self_->request(needs_.router, timeout_after_hold(catalog_margin), std::move(query))
@@ -166,13 +150,11 @@ void local_registry_state::read_catalog_services(m::HealthChecks checks) {
             if (uses_acls && !std::exchange(tokens_are_tested_, true))
               mark_all_unsynced(*state_);
             check_service_tokens();
-            name_is_taken_ =
-                !services.node().id().empty() && services.node().id() != settings_.node.id();
-            note_seen(checks);
+            const bool is_first = !seen_.was_read();
+            seen_.note_read(*state_, settings_.node.id(), checks, services);
             catalog_watch_.on_response(position_of(checks.meta()));
-            origin_ = origin_of(checks.meta());
             answer_waiters();  // tags may have been taken over
-            if (!std::exchange(has_read_catalog_, true) || !core_->reaches_catalog())
+            if (is_first || !core_->reaches_catalog())
               central_.retry_all();
             core_->on_catalog(true, needs_.cluster_nodes(), now());
             turn();
@@ -200,24 +182,10 @@ void local_registry_state::catalog_unread(const caf::error& why) {
       resend_unseen_tags(check);
   }
   // An invalid agent token must not hold up services that have tokens of their own.
-  if (from_caf(why).code == errc::forbidden && !name_is_taken_ &&
+  if (from_caf(why).code == errc::forbidden && !seen_.name_is_taken() &&
       !pending_steps(*state_, settings_.node).empty())
     core_->on_local_change();
   turn();
-}
-
-state_position local_registry_state::origin_of(const m::QueryMeta& meta) {
-  return {meta.cluster_id(), meta.generation(), meta.restored()};
-}
-
-void local_registry_state::note_seen(const m::HealthChecks& catalog) {
-  watched_digest_ = digest_of_checks(catalog);
-  seen_join_index_ = join_index_of(catalog);
-  seen_checks_.clear();
-  if (!state_->acls_enabled())
-    return;
-  for (const auto& check : catalog.checks())
-    seen_checks_.insert(check.check_id());
 }
 
 // A node that goes takes all its checks with it, so they tell of that too.
@@ -225,18 +193,18 @@ void local_registry_state::watch_catalog() {
   auto query = as_this_node<m::NodeChecksQuery>();
   query.set_node(settings_.node.node());
   catalog_watch_.start(query);
-  query.set_known_checks(watched_digest_);
+  query.set_known_checks(seen_.digest());
   // The router answers in any case.
   self_->request(needs_.router, caf::infinite, std::move(query))
       .then(
           [this](const m::HealthChecks& checks) {
             catalog_watch_.on_response(position_of(checks.meta()));
             // After a failure or a restore, the services may differ too.
-            const bool is_another = note_node_health(checks) || origin_of(checks.meta()) != origin_;
-            const bool is_news = is_another || orders_.has_new(checks) ||
-                                 join_index_of(checks) != seen_join_index_ ||
-                                 !shows_checks(*state_, checks, seen_checks_);
-            note_seen(checks);
+            const bool is_another =
+                note_node_health(checks) || !seen_.has_same_origin(checks.meta());
+            const bool is_news =
+                is_another || orders_.has_new(checks) || seen_.shows_change(*state_, checks);
+            seen_.note_seen(*state_, checks);
             if (is_another)
               core_->compare_before_sending();
             core_->on_watched(is_news, needs_.cluster_nodes(), now());
@@ -251,45 +219,31 @@ void local_registry_state::watch_catalog() {
 }
 
 void local_registry_state::send_changes() {
-  sending_ = {};
-  sending_.steps = pending_steps(*state_, settings_.node);
-  if (!sending_.steps.empty())
-    watched_digest_.clear();  // the same rows would now mean that the write was undone
-  for (auto& step : sending_.steps) {
-    if (!m::owned_tags(step.command.register_().service()).empty())
-      step.command.mutable_register_()->set_tag_fence(failures_.fence());
-  }
-  sending_.left = join_steps(sending_.steps);
-  sending_.needs_second_round = needs_second_round(*state_);
-  sending_.with_acls = state_->acls_enabled();
-  ++rounds_;
-  sending_now_ = true;
+  rounds_.begin(*state_, settings_.node, failures_.fence());
+  if (!rounds_.steps().empty())
+    seen_.note_write();
   send_next_steps();
 }
 
 void local_registry_state::send_next_steps() {
-  while (!sending_.left.empty() && sending_.under_way < commands_under_way_max) {
-    ++sending_.under_way;
-    auto group = std::move(sending_.left.front());
-    sending_.left.pop_front();
-    auto untried = contexts_for(sending_.steps[group.front()]);
-    propose(std::move(group), std::move(untried));
+  while (auto group = rounds_.take_next()) {
+    auto untried = contexts_for(rounds_.steps()[group->front()]);
+    propose(*std::move(group), std::move(untried));
   }
-  if (sending_.under_way > 0)
+  if (!rounds_.try_end())
     return;
-  sending_now_ = false;
-  if (sending_.outcome == send_outcome::failed)
-    write_failures_.on_failure(anti_entropy_task, sending_.why, longest_sync_pause);
+  if (rounds_.outcome() == send_outcome::failed)
+    write_failures_.on_failure(anti_entropy_task, rounds_.why_failed(), longest_sync_pause);
   else
     write_failures_.on_success();
   rejections_.report(*state_, false);
-  if (sending_.needs_second_round && sending_.outcome == send_outcome::done) {
+  if (rounds_.needs_another()) {
     core_->on_local_change();
     for (auto& waiter : change_waiters_)
-      waiter.round = std::max(waiter.round, rounds_ + 1);
+      waiter.round = std::max(waiter.round, rounds_.next());
   }
   answer_change_waiters();
-  core_->on_sent(sending_.outcome, now());
+  core_->on_sent(rounds_.outcome(), now());
   turn();
 }
 
@@ -298,7 +252,7 @@ void local_registry_state::propose(step_group group, contexts untried) {
   const auto context = untried.front();
   *proposal.mutable_context() = context;
   untried.erase(untried.begin());
-  *proposal.mutable_command() = command_of(sending_.steps, group);
+  *proposal.mutable_command() = command_of(rounds_.steps(), group);
   self_->request(needs_.router, timeout_after_hold(catalog_margin), std::move(proposal))
       .then([this, group,
              context](const m::CommandResult& outcome) { on_proposed(group, outcome, context); },
@@ -313,7 +267,7 @@ void local_registry_state::propose(step_group group, contexts untried) {
 void local_registry_state::on_proposed(const step_group& group, const m::CommandResult& outcome,
                                        const m::RequestContext& context) {
   for (std::size_t i = 0; i < group.size(); ++i) {
-    const auto& step = sending_.steps[group[i]];
+    const auto& step = rounds_.steps()[group[i]];
     const auto& refusal =
         outcome.refusals().empty() ? outcome.error() : outcome.refusals(static_cast<int>(i));
     if (refusal.empty()) {
@@ -324,7 +278,7 @@ void local_registry_state::on_proposed(const step_group& group, const m::Command
     } else {
       log::warn("agent: the catalog rejected an update: {}{}", refusal, items_of(step));
       rejections_.note_rejection(step, {errc::failed, refusal});
-      sending_.outcome = std::max(sending_.outcome, send_outcome::refused);
+      rounds_.note_refusal();
     }
   }
   steps_ended();
@@ -333,7 +287,7 @@ void local_registry_state::on_proposed(const step_group& group, const m::Command
 void local_registry_state::on_not_proposed(const caf::error& why, const step_group& group) {
   const auto failed = from_caf(why);
   // These commands mixed items that need different tokens. The next turn starts over.
-  if (failed.code == errc::forbidden && !sending_.with_acls) {
+  if (failed.code == errc::forbidden && !rounds_.with_acls()) {
     was_denied_ = true;
     return steps_ended();
   }
@@ -342,17 +296,16 @@ void local_registry_state::on_not_proposed(const caf::error& why, const step_gro
                              failed.reason == m::error_reason::servers_not_upgraded;
   // One of them is meant, or a server of an older version does not know them together.
   if (group.size() > 1 && (is_for_itself || failed.code == errc::unknown_request)) {
-    for (const auto step : group)
-      sending_.left.push_back({step});
+    rounds_.retry_separately(group);
     return steps_ended();
   }
   if (failed.code == errc::forbidden) {
-    on_denied(sending_.steps[group.front()], failed.detail.substr(0, failed.detail.find('\n')));
+    on_denied(rounds_.steps()[group.front()], failed.detail.substr(0, failed.detail.find('\n')));
     return steps_ended();
   }
   std::string items;
   for (const auto step : group)
-    items += items_of(sending_.steps[step]);
+    items += items_of(rounds_.steps()[step]);
   log::warn("agent: failed to sync an update to the catalog: {}{}", text_of(why), items);
   // A node that has moved is taken for a clone until its former address has failed.
   if (reached_no_leader(failed.code) || failed.reason == m::error_reason::node_conflict)
@@ -360,14 +313,13 @@ void local_registry_state::on_not_proposed(const caf::error& why, const step_gro
   // What is refused for itself would only be refused again, and hold up other changes; the next
   // comparison finds the item.
   if (failed.reason == m::error_reason::quota_exceeded) {  // another instance may leave soon
-    rejections_.note_rejection(sending_.steps[group.front()], failed);
-    sending_.outcome = std::max(sending_.outcome, send_outcome::refused);
+    rejections_.note_rejection(rounds_.steps()[group.front()], failed);
+    rounds_.note_refusal();
   } else if (is_for_itself) {
-    mark_done(*state_, sending_.steps[group.front()]);
-    rejections_.note_rejection(sending_.steps[group.front()], failed);
+    mark_done(*state_, rounds_.steps()[group.front()]);
+    rejections_.note_rejection(rounds_.steps()[group.front()], failed);
   } else {
-    sending_.outcome = send_outcome::failed;
-    sending_.why = failed;
+    rounds_.note_failure(failed);
   }
   steps_ended();
 }
@@ -380,8 +332,8 @@ void local_registry_state::on_denied(const sync_step& step, const std::string& w
     if (mark.what != sync_item::node) {
       state_->deny(mark.what, mark.id, mark.version);
       core_->on_denied(needs_.cluster_nodes(), now());
-    } else if (name_is_taken_) {
-      sending_.outcome = std::max(sending_.outcome, send_outcome::refused);
+    } else if (seen_.name_is_taken()) {
+      rounds_.note_refusal();
     } else if (step.marks.size() == 1) {
       // The leader registers every member, so services can go on. The next comparison tries again.
       state_->set_node_in_sync(true);
@@ -390,7 +342,7 @@ void local_registry_state::on_denied(const sync_step& step, const std::string& w
 }
 
 void local_registry_state::steps_ended() {
-  --sending_.under_way;
+  rounds_.end_request();
   send_next_steps();
 }
 

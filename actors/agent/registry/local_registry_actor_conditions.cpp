@@ -17,9 +17,9 @@ void local_registry_state::mark_failed_as_node(const sync_step& denied) {
   std::vector<std::string> ids;
   for (const auto& check : request.checks())
     ids.push_back(check.check_id());
-  if (ids.empty() || name_is_taken_)
+  if (ids.empty() || seen_.name_is_taken())
     return;
-  ++sending_.under_way;
+  rounds_.add_request();
   // The state machine refuses it only if the catalog lacks the instance.
   self_->request(needs_.router, timeout_after_hold(catalog_margin), std::move(proposal))
       .then([this](const m::CommandResult&) { steps_ended(); },

@@ -23,7 +23,7 @@ void local_registry_state::follow_proxies() {
     }
     state_->hold_service(id, central_.blocks_sync(id));
   }
-  auto output = central_.take_output(now(), has_read_catalog_ && core_->reaches_catalog());
+  auto output = central_.take_output(now(), seen_.was_read() && core_->reaches_catalog());
   for (const auto ticket : output.cancelled) {
     m::CancelQuery cancel;
     cancel.set_ticket(ticket);
@@ -86,7 +86,7 @@ void local_registry_state::on_central_config(const std::string& id, bool is_chan
     state_->hold_service(id, false);
     for (auto& waiter : change_waiters_) {
       if (waiter.held.erase(id) != 0)
-        waiter.round = rounds_ + 1;
+        waiter.round = rounds_.next();
     }
   }
   if (is_changed) {

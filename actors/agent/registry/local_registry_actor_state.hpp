@@ -9,7 +9,6 @@
 
 #include <atomic>
 #include <chrono>
-#include <deque>
 #include <map>
 #include <memory>
 #include <optional>
@@ -32,9 +31,11 @@
 #include "actors/agent/registry/proxy_ports.hpp"
 #include "actors/agent/registry/proxy_reports.hpp"
 #include "actors/agent/registry/registry_files.hpp"
+#include "actors/agent/registry/seen_catalog.hpp"
 #include "actors/agent/registry/service_reaper.hpp"
 #include "actors/agent/registry/startup_checks.hpp"
 #include "actors/agent/registry/sync_rejections.hpp"
+#include "actors/agent/registry/sync_rounds.hpp"
 #include "actors/rpc/freshness.hpp"
 #include "actors/rpc/hold_timeout.hpp"
 #include "actors/runtime/next_tick.hpp"
@@ -87,16 +88,6 @@ class local_registry_state {
     time_point deadline;
     caf::typed_response_promise<m::Done> promise;
     std::set<std::string> held;  // its proxies that wait for their central configuration
-  };
-  // One round of commands to the catalog: at most so many are under way.
-  struct sending {
-    std::vector<sync_step> steps;
-    std::deque<step_group> left;
-    std::size_t under_way = 0;
-    send_outcome outcome = send_outcome::done;
-    m::failure why = {};  // of send_outcome::failed
-    bool with_acls = false;
-    bool needs_second_round = false;
   };
   using contexts = std::vector<m::RequestContext>;
 
@@ -260,8 +251,6 @@ class local_registry_state {
                    const m::RequestContext& context);
   void on_not_proposed(const caf::error& why, const step_group& group);
   void on_denied(const sync_step& step, const std::string& why);
-  static state_position origin_of(const m::QueryMeta& meta);
-  void note_seen(const m::HealthChecks& catalog);
   void steps_ended();
 
   // -- conditions ------------------------------------------------------------------
@@ -286,11 +275,9 @@ class local_registry_state {
   std::optional<anti_entropy_core> core_;
   central_config_core central_;
   node_failures failures_;
-  std::uint64_t health_read_at_ = 0;
   std::optional<exposed_checks> exposed_;
   std::optional<proxy_ports> ports_;
   proxy_reports reports_;
-  bool has_read_catalog_ = false;
   registry_files files_;
   bool is_configured_ = false;
   startup_checks startup_;
@@ -299,21 +286,15 @@ class local_registry_state {
   std::vector<hash_waiter> waiters_;
   std::vector<change_waiter> change_waiters_;  // rounds ascend
   follower<> catalog_watch_;                   // anti_entropy_core decides when it is due
-  std::string watched_digest_;                 // of the checks at its index; empty after a write
-  state_position origin_;  // the history and last restore of the state that was read last
-  sending sending_;
+  seen_catalog seen_;
+  sync_rounds rounds_;
   failure_streak read_failures_;
   failure_streak write_failures_;
   sync_rejections rejections_;
   std::optional<service_reaper> reaper_;
-  std::uint64_t rounds_ = 0;  // of commands, begun so far
-  bool sending_now_ = false;
   next_tick<m::RegistryTick> tick_;
-  std::uint64_t seen_join_index_ = 0;
-  std::set<std::string> seen_checks_;   // with ACLs: those in the last answer of the catalog
   bool tokens_are_tested_ = false;      // everything was sent with the present tokens
   bool was_denied_ = false;             // so the servers have ACLs, whatever this agent was told
-  bool name_is_taken_ = false;          // the catalog has this name under another node ID
   std::set<std::string> labelled_ids_;  // those with their own series in the metrics of denials
   std::atomic<bool> permissions_changed_{false};  // a tick that says so is under way
   std::vector<change_listeners::subscription> subscriptions_;

@@ -98,10 +98,8 @@ void local_registry_state::adopt_tags_of(const local_state::check_entry& check,
 
 bool local_registry_state::note_node_health(const m::HealthChecks& catalog,
                                             const m::NodeServices& services) {
-  // The watch may overtake a read.
-  if (origin_of(catalog.meta()) == origin_ && catalog.meta().index() < health_read_at_)
+  if (!seen_.advance_health_index(catalog.meta()))
     return false;
-  health_read_at_ = catalog.meta().index();
   const auto& health = node_health_in(catalog);
   const auto known = failures_.fence();
   using enum node_failures::failure;
