@@ -1,10 +1,6 @@
-// The state of local_registry_actor; private to this folder. Requests are answered in
-// local_registry_actor.cpp and carried out in local_registry_actor_duties.cpp, with the probers;
-// _files has what outlives the process, _catalog anti-entropy, _configured what the configuration
-// names, _orders what nodes tell each other to do, _acl permissions and tokens, _proxies central
-// configuration, _updates changes of tags and metadata, _startup the first results of checks,
-// _ports the owners of ports, _tags the tags that checks own, _conditions rejected updates and
-// reaped instances.
+// The state of local_registry_actor; private to this folder. It handles the messages, sends the
+// requests and connects the classes that hold the registry's state. README.md lists those classes,
+// and which local_registry_actor_*.cpp defines what.
 #pragma once
 
 #include <atomic>
