@@ -1,5 +1,5 @@
 // Envoy's format strings, in header values and access logs. It rejects a whole resource for one
-// command operator that it does not know. tests/process/test_envoy_validation.py compares the
+// command operator that it does not know. tests/process/xds/test_envoy_validation.py compares the
 // rules.
 #pragma once
 

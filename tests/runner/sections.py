@@ -56,7 +56,9 @@ AFTER_BUILDS = {"needs": ("build troupe", LINTERS), "locks": ("compiler",), "slo
 
 
 def process_files(names):
-    return [TESTS / f"process/test_{name}.py" for name in names.split()]
+    """File names are unique across the folders of process/."""
+    files = {file.name: file for file in TESTS.glob("process/*/test_*.py")}
+    return [files[f"test_{name}.py"] for name in names.split()]
 
 
 def python_client(library):
@@ -155,7 +157,7 @@ def seeded_jobs(seed):
         *simulation_jobs(seed),
         *request_simulation_jobs(seed),
         Pytest(**long, detail="process", arguments=process_files(SEEDED), workers=CORES),
-        Pytest(**long, detail="guards", arguments=sorted(TESTS.glob("process/*_guards_by_seed.py")), as_root=True, workers=CORES),
+        Pytest(**long, detail="guards", arguments=sorted(TESTS.glob("process/*/*_guards_by_seed.py")), as_root=True, workers=CORES),
         Pytest(**long, detail="day", arguments=[TESTS / "faults/test_day.py"], as_root=True),
         Pytest(**long | with_last_release, detail="chaos", arguments=[TESTS / "faults/test_chaos.py"], as_root=True, workers=CORES),
         lives("seeds", "-m", "not consul", "-k", "test_life and seed_", detail="lives", environment=fresh_lives, alone=True),

@@ -5,8 +5,8 @@ import socket
 
 import pytest
 
-from process.test_builtin_gateway import client_hello, is_turned_away, meshes, trust_domain  # noqa: F401
-from process.test_sidecar_host import host_command, mesh, pair, stored  # noqa: F401
+from process.mesh.test_builtin_gateway import client_hello, is_turned_away, meshes, trust_domain  # noqa: F401
+from process.mesh.test_sidecar_host import host_command, mesh, pair, stored  # noqa: F401
 from support.access import DENY, ROOT, ask, made
 from support.agent import BINARY, wait_for
 from support.mesh_proxy import HOST, TIMEOUT, is_reset, passes, register_gateway

@@ -116,7 +116,7 @@ class every_request : public ::testing::Test {
       leave_visible(nobody_, answer);
       EXPECT_EQ(rows_of(answer), 0) << name << ": " << answer.ShortDebugString();
     } else if (!std::is_same_v<Request, m::ProblemsQuery>) {
-      // That list is filtered before it is grouped: see process/test_status.py.
+      // That list is filtered before it is grouped: see process/telemetry/test_status.py.
       ADD_FAILURE() << name
                     << " is answered, and nothing is left out: " << request.ShortDebugString();
     }

@@ -1,4 +1,5 @@
-// crashing_program FAULT THREAD DIRECTORY: has the bugs that tests/process/test_crashes.py needs.
+// crashing_program FAULT THREAD DIRECTORY: has the bugs that tests/process/agent/test_crashes.py
+// needs.
 #include <atomic>
 #include <csignal>
 #include <cstdlib>
