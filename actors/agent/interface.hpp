@@ -33,8 +33,8 @@ using local_registry_actor = caf::typed_actor<
     caf::replies_to<m::ConfiguredDefinitions>::with<m::Done>,
     // From a prober: what its check has become.
     caf::reacts_to<m::CheckUpdate>,
-    // INTERNAL: a synchronisation, a reaping or a hash wait is due.
-    caf::reacts_to<m::RegistryTick>>;
+    // From the node, the hosted sidecars and its own subscriptions.
+    caf::reacts_to<m::RegistryNotice>>;
 
 // What this node says of itself: its configuration, its member entry, its counters and metrics, the
 // machine under it.

@@ -15,8 +15,8 @@
 #include "actors/runtime/cancelled.hpp"
 #include "actors/runtime/errors.hpp"
 #include "actors/runtime/isolated_request.hpp"
-#include "actors/runtime/spawn_metered.hpp"
 #include "actors/telemetry/log.hpp"
+#include "actors/telemetry/metrics.hpp"
 #include "messages/filter/expression.hpp"
 #include "messages/go_compat/go_quote.hpp"
 #include "messages/limit_reached.hpp"
@@ -47,11 +47,12 @@ const std::string& registering_token(const m::RequestContext& context, const std
   return context.token().empty() ? in_body : context.token();
 }
 
-m::result<void> check_storable(const local_registry_needs& needs, const service_plan& plan) {
-  if (!needs.check_storable)
+m::result<void> check_storable(const local_registry_settings& settings, const service_plan& plan) {
+  if (!settings.check_storable)
     return {};
-  const auto main = needs.check_storable(plan.main.service);
-  return !main || plan.sidecar.empty() ? main : needs.check_storable(plan.sidecar.front().service);
+  const auto main = settings.check_storable(plan.main.service);
+  return !main || plan.sidecar.empty() ? main
+                                       : settings.check_storable(plan.sidecar.front().service);
 }
 
 m::Stats count_definitions(const local_state& state) {
@@ -75,27 +76,23 @@ m::Stats count_definitions(const local_state& state) {
 
 }  // namespace
 
-local_registry_state::local_registry_state(pointer self) : self_(self) {}
-
 local_registry_state::~local_registry_state() {
   for (const auto& [id, running] : probers_)
     caf::anon_send_exit(running.handle, caf::exit_reason::user_shutdown);
 }
 
-local_registry_actor::behavior_type local_registry_state::start(local_registry_settings settings,
-                                                                local_registry_needs needs) {
+local_registry_actor::behavior_type local_registry_state::start(local_registry_settings settings) {
   settings_ = std::move(settings);
-  needs_ = std::move(needs);
-  random_.seed(settings_.random_seed);
+  random_.seed(node_.random_seed());
   state_.emplace(
       local_state_options{.datacenter = settings_.node.datacenter(),
                           .check_update_interval = settings_.check_update_interval,
                           .sidecar_ports = settings_.sidecar_ports,
-                          .on_service_change = [this] { needs_.services->store(nullptr); }},
+                          .on_service_change = [this] { settings_.services->store(nullptr); }},
       random_);
   core_.emplace(settings_.anti_entropy, random_, now());
   exposed_.emplace(settings_.expose_ports);
-  reaper_.emplace(settings_.reap_interval, now());
+  reaper_.emplace(*node_.conditions, settings_.reap_interval, now());
   subscribe_to_acl_changes();
   restore_services();
   return {
@@ -119,7 +116,7 @@ local_registry_actor::behavior_type local_registry_state::start(local_registry_s
       // From a prober.
       [this](const m::CheckUpdate& update) { on_check_update(update); },
       // From its own timer and the hosted sidecars, and when permissions or tokens change.
-      [this](const m::RegistryTick& tick) { on_tick(tick); },
+      [this](const m::RegistryNotice& tick) { on_tick(tick); },
   };
 }
 
@@ -133,7 +130,7 @@ caf::result<m::Done> local_registry_state::on_register_service(const m::Register
     return on_update_service(request.context(), id, request.update());
   }
   auto definition = request.service();
-  if (auto allowed = authorize(needs_.access, request.context(), resource::service,
+  if (auto allowed = authorize(node_.access, request.context(), resource::service,
                                definition.name(), access::write);
       !allowed)
     return to_caf(allowed.error());
@@ -149,7 +146,7 @@ caf::result<m::Done> local_registry_state::on_register_service(const m::Register
     return to_caf(failure{errc::bad_request, tag_override_conflict});
   if (auto allowed = permit_ports(request.context(), *plan); !allowed)
     return to_caf(allowed.error());
-  if (auto storable = check_storable(needs_, *plan); !storable)
+  if (auto storable = check_storable(settings_, *plan); !storable)
     return to_caf(storable.error());
   if (auto kept = files_.keep(*state_, *plan, request); !kept)
     return to_caf(kept.error());
@@ -179,7 +176,7 @@ caf::result<m::Done> local_registry_state::on_deregister_service(
 
 caf::result<m::Done> local_registry_state::on_register_check(const m::RegisterCheck& request) {
   const auto& definition = request.check();
-  if (auto valid = validate_lone_check(definition, needs_.rules); !valid)
+  if (auto valid = validate_lone_check(definition, settings_.rules); !valid)
     return to_caf(valid.error());
   const m::NodeService* service = nullptr;
   if (!definition.service_id().empty()) {
@@ -238,7 +235,7 @@ caf::result<m::Done> local_registry_state::on_ttl_report(const m::UpdateTtlCheck
     return to_caf(failure{errc::bad_request, "Invalid check status: '" + report.status() + "'"});
   // Shown at once: who reported may ask in the next moment. The prober only measures the time.
   const auto output_max = static_cast<std::size_t>(check->definition.output_max_size());
-  const auto output = needs_.rules.cut_output(report.output(), output_max);
+  const auto output = settings_.rules.cut_output(report.output(), output_max);
   found->second.reported = now();
   m::TtlReport to_prober;
   to_prober.set_status(report.status());
@@ -302,12 +299,12 @@ caf::result<m::LocalServices> local_registry_state::on_services(
 
 caf::result<m::LocalServicesJson> local_registry_state::on_services_json(
     const m::LocalServicesJsonQuery& query) {
-  auto list = needs_.services->load();
+  auto list = settings_.services->load();
   if (!list) {
-    auto made = std::make_shared<service_list>(needs_.access);
+    auto made = std::make_shared<service_list>(node_.access);
     for (const auto& [id, entry] : state_->services())
       made->add(state_->agent_service(entry.service));
-    needs_.services->store(list = std::move(made));
+    settings_.services->store(list = std::move(made));
   }
   auto answer = list->read(query.context());
   if (!answer)
@@ -359,10 +356,10 @@ caf::result<m::LocalChecks> local_registry_state::on_checks(const m::LocalChecks
 caf::result<m::LocalHealth> local_registry_state::on_health(const m::LocalHealthQuery& query) {
   const auto* by_id = state_->find_service(query.service_id());
   const auto& service_name = by_id != nullptr ? by_id->service() : query.service_name();
-  const auto allowed = service_name.empty()
-                           ? identify(needs_.access, query.context())
-                           : authorize(needs_.access, query.context(), resource::service,
-                                       service_name, access::read);
+  const auto allowed =
+      service_name.empty()
+          ? identify(node_.access, query.context())
+          : authorize(node_.access, query.context(), resource::service, service_name, access::read);
   if (!allowed)
     return to_caf(allowed.error());
   m::LocalHealth answer;
@@ -379,7 +376,7 @@ caf::result<m::LocalHealth> local_registry_state::on_health(const m::LocalHealth
 }
 
 caf::result<m::Stats> local_registry_state::on_stats(const m::AgentSelfQuery& query) {
-  if (auto allowed = authorize(needs_.access, query.context(), resource::agent,
+  if (auto allowed = authorize(node_.access, query.context(), resource::agent,
                                settings_.node.node(), access::read);
       !allowed)
     return to_caf(allowed.error());
@@ -436,8 +433,7 @@ void local_registry_state::take_result(const local_state::check_entry& check,
   changed();
 }
 
-void local_registry_state::on_tick(const m::RegistryTick& tick) {
-  tick_.came(now());
+void local_registry_state::on_tick(const m::RegistryNotice& tick) {
   on_acl_change(tick);
   ports_->note_sidecar_problems(*state_, tick);
   if (tick.listeners_opened())
@@ -453,10 +449,6 @@ void local_registry_state::on_tick(const m::RegistryTick& tick) {
 }
 
 // -- time ------------------------------------------------------------------------
-
-local_registry_state::time_point local_registry_state::now() const {
-  return self_->clock().now();
-}
 
 void local_registry_state::reap() {
   const auto services = reaper_->take_due(*state_, now());
@@ -482,7 +474,7 @@ bool local_registry_state::answer_if_due(hash_waiter& waiter) {
     waiter.promise.deliver(to_caf(allowed.error()));
     return true;
   }
-  const std::chrono::nanoseconds valid_for{(*who)->expires_at_ns - needs_.unix_now_ns()};
+  const std::chrono::nanoseconds valid_for{(*who)->expires_at_ns - node_.unix_now_ns()};
   waiter.token_expires = valid_for.count() > 0 ? now() + valid_for : time_point::max();
   m::LocalService answer;
   *answer.mutable_service() = state_->agent_service(*service);
@@ -514,19 +506,15 @@ local_registry_state::time_point local_registry_state::next_deadline() const {
 }
 
 void local_registry_state::schedule_tick() {
-  tick_.send_at(self_, next_deadline());
+  tick_.fire_by(next_deadline());
 }
 
-local_registry_actor spawn_local_registry(caf::actor_system& system,
-                                          local_registry_settings settings,
-                                          local_registry_needs needs) {
+local_registry_actor start_local_registry(const node_context& node,
+                                          local_registry_settings settings) {
   const bool own_thread = settings.own_thread;
-  auto body = [settings = std::move(settings),
-               needs = std::move(needs)](local_registry_state::pointer self) mutable {
-    return self->state.start(std::move(settings), std::move(needs));
-  };
-  return own_thread ? spawn_metered<caf::detached>(system, std::move(body))
-                    : spawn_metered(system, std::move(body));
+  return node.own(own_thread
+                      ? spawn_state<local_registry_state, caf::detached>(node, std::move(settings))
+                      : spawn_state<local_registry_state>(node, std::move(settings)));
 }
 
 }  // namespace troupe::actors

@@ -4,15 +4,11 @@
 #pragma once
 
 #include <chrono>
-#include <cstddef>
-#include <cstdint>
 #include <functional>
 #include <memory>
 #include <optional>
 #include <string>
 #include <vector>
-
-#include <caf/actor_system.hpp>
 
 #include "actors/agent/interface.hpp"
 #include "actors/agent/registry/anti_entropy_core.hpp"
@@ -22,30 +18,12 @@
 #include "actors/authorization/agent_tokens.hpp"
 #include "actors/health_prober/interface.hpp"
 #include "actors/rpc/results/service_list.hpp"
-#include "actors/telemetry/metrics.hpp"
+#include "actors/runtime/node_context.hpp"
 #include "messages/limits.hpp"
 #include "messages/limits/registry.hpp"
 #include "messages/mesh/local_proxy.pb.h"
 
 namespace troupe::actors {
-
-struct local_registry_settings {
-  m::Node node;          // this one: id, name, address, datacenter, tagged addresses, meta
-  std::string data_dir;  // empty: nothing is kept over a restart
-  std::chrono::nanoseconds check_update_interval = m::limits::no_timeout;
-  anti_entropy_options anti_entropy;
-  std::chrono::nanoseconds reap_interval = m::limits::check_reap_interval;
-  std::uint64_t random_seed = 0;
-  bool own_thread = true;  // false: on CAF's pool, for tests in virtual time
-  bool central_service_config = false;
-  bool hosted_sidecars = true;
-  bool hosted_sidecars_from_api = true;
-  std::vector<port_claim> agent_listeners = {};
-  // No probe runs before RegistryTick.listeners_opened: its target may depend on this agent's API.
-  bool awaits_listeners = false;
-  port_range sidecar_ports = {};
-  port_range expose_ports = {};
-};
 
 // What a prober starts from.
 struct prober_order {
@@ -64,17 +42,28 @@ struct prober_order {
   std::optional<std::chrono::nanoseconds> early_run = std::nullopt;
 };
 
-struct local_registry_needs {
-  router_actor router;
+struct local_registry_settings {
+  m::Node node;          // this one: id, name, address, datacenter, tagged addresses, meta
+  std::string data_dir;  // empty: nothing is kept over a restart
+  std::chrono::nanoseconds check_update_interval = m::limits::no_timeout;
+  anti_entropy_options anti_entropy;
+  std::chrono::nanoseconds reap_interval = m::limits::check_reap_interval;
+  bool own_thread = true;  // false: on CAF's pool, for tests in virtual time
+  bool central_service_config = false;
+  bool hosted_sidecars = true;
+  bool hosted_sidecars_from_api = true;
+  std::vector<port_claim> agent_listeners = {};
+  // No probe runs before RegistryNotice.listeners_opened: its target may depend on this agent's
+  // API.
+  bool awaits_listeners = false;
+  port_range sidecar_ports = {};
+  port_range expose_ports = {};
+
   check_rules rules;
   // Called on the registry's thread. The registry ends the prober.
   std::function<health_prober_actor(const prober_order&)> start_prober;
-  std::function<std::int64_t()> unix_now_ns;   // wall clock: how old a kept TTL report is
-  std::function<std::size_t()> cluster_nodes;  // alive members of the cluster, this one included
-  access_rules access = {};                    // null: everybody may do everything
   std::shared_ptr<agent_tokens> tokens = std::make_shared<agent_tokens>();
   std::shared_ptr<published_services> services = std::make_shared<published_services>();
-  metrics_registry* metrics = &process_metrics();
   // Proxies and gateways whose merged record or caller changed, or that are gone. The first call
   // has all that were persisted or configured, also if there is none. Called on the registry's
   // thread; may be empty.
@@ -85,8 +74,7 @@ struct local_registry_needs {
   std::function<m::result<void>(const m::NodeService&)> check_storable = {};
 };
 
-local_registry_actor spawn_local_registry(caf::actor_system& system,
-                                          local_registry_settings settings,
-                                          local_registry_needs needs);
+local_registry_actor start_local_registry(const node_context& node,
+                                          local_registry_settings settings);
 
 }  // namespace troupe::actors

@@ -34,22 +34,22 @@ m::RequestContext context_of_node() {
 void local_registry_state::subscribe_to_acl_changes() {
   // A weak reference: the subscriptions must not keep their owner alive.
   const auto post = [weak = self_->address()](bool agent_tokens_changed) {
-    m::RegistryTick tick;
+    m::RegistryNotice tick;
     tick.set_agent_tokens_changed(agent_tokens_changed);
     tick.set_permissions_changed(!agent_tokens_changed);
     if (const auto registry = caf::actor_cast<local_registry_actor>(weak))
       caf::anon_send(registry, std::move(tick));
   };
-  subscriptions_.push_back(needs_.tokens->subscribe([post] { post(true); }));
-  if (!needs_.access)
+  subscriptions_.push_back(settings_.tokens->subscribe([post] { post(true); }));
+  if (!node_.access)
     return;
-  subscriptions_.push_back(needs_.access->subscribe([this, post] {
+  subscriptions_.push_back(node_.access->subscribe([this, post] {
     if (!permissions_changed_.exchange(true))
       post(false);
   }));
 }
 
-void local_registry_state::on_acl_change(const m::RegistryTick& change) {
+void local_registry_state::on_acl_change(const m::RegistryNotice& change) {
   if (change.permissions_changed())
     permissions_changed_ = false;
   if (!change.agent_tokens_changed())
@@ -66,8 +66,8 @@ void local_registry_state::on_acl_change(const m::RegistryTick& change) {
 // -- permissions ---------------------------------------------------------------
 
 m::result<caller_ptr> local_registry_state::find_caller(const m::RequestContext& context) const {
-  if (needs_.access)
-    return needs_.access->find(context);
+  if (node_.access)
+    return node_.access->find(context);
   return own_work(context_of_node(), {});
 }
 
@@ -129,14 +129,14 @@ local_registry_state::contexts local_registry_state::contexts_for(
     const sync_credential& credential) const {
   auto token = credential.token;
   if (token.empty() && credential.fallback == token_fallback::configuration)
-    token = needs_.tokens->get(agent_token::config_file_service_registration);
+    token = settings_.tokens->get(agent_token::config_file_service_registration);
   if (!token.empty())
     return {context_of_token(token)};
-  auto by_default = context_of_token(needs_.tokens->get(agent_token::default_));
+  auto by_default = context_of_token(settings_.tokens->get(agent_token::default_));
   if (credential.fallback == token_fallback::default_token)
     return {by_default};
   // Without an agent token the node's own requests carry the default token.
-  if (needs_.tokens->get(agent_token::agent).empty())
+  if (settings_.tokens->get(agent_token::agent).empty())
     return {context_of_node()};
   return {context_of_node(), by_default};
 }
@@ -175,7 +175,7 @@ local_registry_state::contexts local_registry_state::alias_readers(
   auto found = contexts_for(alias.credential);
   // Consul reads with the default token even where a registration token is set.
   if (alias.credential.fallback == token_fallback::configuration && found.front().token_only())
-    found.push_back(context_of_token(needs_.tokens->get(agent_token::default_)));
+    found.push_back(context_of_token(settings_.tokens->get(agent_token::default_)));
   return found;
 }
 
@@ -183,7 +183,7 @@ void local_registry_state::report_denied(const sync_mark& mark, const std::strin
   if (mark.what == sync_item::node) {
     log::warn("agent: Node info update blocked by ACLs: node={} error={}", settings_.node.node(),
               why);
-    needs_.metrics->counter({"acl.blocked.node.registration"}, "Node updates that ACLs denied.")
+    node_.metrics->counter({"acl.blocked.node.registration"}, "Node updates that ACLs denied.")
         .add();
     return;
   }
@@ -198,7 +198,7 @@ void local_registry_state::report_denied(const sync_mark& mark, const std::strin
     labelled_ids_.insert(mark.id);
   metric_name series{"acl.blocked." + kind + "." + operation};
   series.labels.emplace_back(kind, labelled_ids_.contains(mark.id) ? mark.id : "_other");
-  needs_.metrics->counter(series, "Catalog updates of this agent that ACLs denied.").add();
+  node_.metrics->counter(series, "Catalog updates of this agent that ACLs denied.").add();
 }
 
 }  // namespace troupe::actors

@@ -110,7 +110,7 @@ void local_registry_state::turn() {
   // Checks without a result would go out as critical before they could adopt the catalog's status.
   // An agent that leaves would register again what the leader has just removed.
   if (duties.send_changes &&
-      ((!seen_.was_read() && startup_.awaits_results()) || needs_.is_leaving()))
+      ((!seen_.was_read() && startup_.awaits_results()) || settings_.is_leaving()))
     core_->on_sent(send_outcome::failed, now());
   else if (duties.send_changes)
     send_changes();
@@ -124,7 +124,7 @@ void local_registry_state::read_catalog() {
   seen_.begin_read();
   auto query = as_this_node<m::NodeChecksQuery>();
   query.set_node(settings_.node.node());
-  self_->request(needs_.router, timeout_after_hold(catalog_margin), std::move(query))
+  self_->request(node_.waiting_router, node_.timeout_after_hold(catalog_margin), std::move(query))
       .then([this](const m::HealthChecks& checks) { read_catalog_services(checks); },
             [this](const caf::error& why) { catalog_unread(why); });
 }
@@ -132,7 +132,7 @@ void local_registry_state::read_catalog() {
 void local_registry_state::read_catalog_services(m::HealthChecks checks) {
   auto query = as_this_node<m::NodeServicesQuery>();
   query.set_node(settings_.node.node());
-  self_->request(needs_.router, timeout_after_hold(catalog_margin), std::move(query))
+  self_->request(node_.waiting_router, node_.timeout_after_hold(catalog_margin), std::move(query))
       .then(
           [this, checks = std::move(checks)](const m::NodeServices& services) {
             startup_.note_servers_reached(now());
@@ -146,7 +146,7 @@ void local_registry_state::read_catalog_services(m::HealthChecks checks) {
             read_failures_.on_success();
             rejections_.report(*state_, true);
             // An insufficient token should show now, not when a check first fails.
-            const bool uses_acls = state_->acls_enabled() || !own_token(*needs_.tokens).empty();
+            const bool uses_acls = state_->acls_enabled() || !own_token(*settings_.tokens).empty();
             if (uses_acls && !std::exchange(tokens_are_tested_, true))
               mark_all_unsynced(*state_);
             check_service_tokens();
@@ -156,7 +156,7 @@ void local_registry_state::read_catalog_services(m::HealthChecks checks) {
             answer_waiters();  // tags may have been taken over
             if (is_first || !core_->reaches_catalog())
               central_.retry_all();
-            core_->on_catalog(true, needs_.cluster_nodes(), now());
+            core_->on_catalog(true, node_.pool_members(), now());
             turn();
           },
           [this](const caf::error& why) { catalog_unread(why); });
@@ -176,7 +176,7 @@ void local_registry_state::catalog_unread(const caf::error& why) {
     failures_.on_denial();
   else
     failures_.on_outage();
-  core_->on_catalog(false, needs_.cluster_nodes(), now());
+  core_->on_catalog(false, node_.pool_members(), now());
   for (const auto& [id, check] : state_->checks()) {
     if (is_denied && check.shown.type() != "ttl")
       resend_unseen_tags(check);
@@ -195,7 +195,7 @@ void local_registry_state::watch_catalog() {
   catalog_watch_.start(query);
   query.set_known_checks(seen_.digest());
   // The router answers in any case.
-  self_->request(needs_.router, caf::infinite, std::move(query))
+  self_->request(node_.waiting_router, caf::infinite, std::move(query))
       .then(
           [this](const m::HealthChecks& checks) {
             catalog_watch_.on_response(position_of(checks.meta()));
@@ -207,7 +207,7 @@ void local_registry_state::watch_catalog() {
             seen_.note_seen(*state_, checks);
             if (is_another)
               core_->compare_before_sending();
-            core_->on_watched(is_news, needs_.cluster_nodes(), now());
+            core_->on_watched(is_news, node_.pool_members(), now());
             turn();
           },
           [this](const caf::error& why) {
@@ -253,7 +253,8 @@ void local_registry_state::propose(step_group group, contexts untried) {
   *proposal.mutable_context() = context;
   untried.erase(untried.begin());
   *proposal.mutable_command() = command_of(rounds_.steps(), group);
-  self_->request(needs_.router, timeout_after_hold(catalog_margin), std::move(proposal))
+  self_
+      ->request(node_.waiting_router, node_.timeout_after_hold(catalog_margin), std::move(proposal))
       .then([this, group,
              context](const m::CommandResult& outcome) { on_proposed(group, outcome, context); },
             [this, group, untried](const caf::error& why) {
@@ -331,7 +332,7 @@ void local_registry_state::on_denied(const sync_step& step, const std::string& w
     report_denied(mark, why);
     if (mark.what != sync_item::node) {
       state_->deny(mark.what, mark.id, mark.version);
-      core_->on_denied(needs_.cluster_nodes(), now());
+      core_->on_denied(node_.pool_members(), now());
     } else if (seen_.name_is_taken()) {
       rounds_.note_refusal();
     } else if (step.marks.size() == 1) {

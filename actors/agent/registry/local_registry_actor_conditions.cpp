@@ -21,7 +21,8 @@ void local_registry_state::mark_failed_as_node(const sync_step& denied) {
     return;
   rounds_.add_request();
   // The state machine refuses it only if the catalog lacks the instance.
-  self_->request(needs_.router, timeout_after_hold(catalog_margin), std::move(proposal))
+  self_
+      ->request(node_.waiting_router, node_.timeout_after_hold(catalog_margin), std::move(proposal))
       .then([this](const m::CommandResult&) { steps_ended(); },
             [this, ids](const caf::error&) {
               for (const auto& id : ids)
@@ -34,7 +35,7 @@ void local_registry_state::mark_failed_as_node(const sync_step& denied) {
 // that follows decides.
 void local_registry_state::check_service_tokens() {
   constexpr std::size_t tokens_per_round = 16;
-  if (!needs_.access || !needs_.access->enabled())
+  if (!node_.access || !node_.access->enabled())
     return;
   std::map<std::string, std::vector<std::string>> ids_by_token;
   for (const auto& [id, entry] : state_->services()) {
@@ -53,11 +54,11 @@ void local_registry_state::check_service_tokens() {
         state_->mark_service(id, false);
       changed();
     };
-    self_->request(needs_.router, timeout_after_hold(catalog_margin), std::move(query))
+    self_->request(node_.waiting_router, node_.timeout_after_hold(catalog_margin), std::move(query))
         .then(
             [this, resend](const m::AclRights& rights) {
-              if (!rights.known() || (rights.expiration_time() != 0 &&
-                                      rights.expiration_time() < needs_.unix_now_ns()))
+              if (!rights.known() ||
+                  (rights.expiration_time() != 0 && rights.expiration_time() < node_.unix_now_ns()))
                 resend();
             },
             [resend](const caf::error& why) {
@@ -71,7 +72,7 @@ void local_registry_state::check_service_tokens() {
 
 bool local_registry_state::dismiss_reaped(const m::RequestContext& context, const std::string& id) {
   return reaper_->dismiss(id, [&](const std::string& service) {
-    return authorize(needs_.access, context, resource::service, service, access::write).has_value();
+    return authorize(node_.access, context, resource::service, service, access::write).has_value();
   });
 }
 

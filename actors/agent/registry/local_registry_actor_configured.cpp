@@ -87,7 +87,7 @@ m::result<local_registry_state::named_ids> local_registry_state::plan_configured
       note_ids(sidecar, named);
   }
   for (const auto& check : all.checks()) {
-    const auto valid = validate_lone_check(check, needs_.rules);
+    const auto valid = validate_lone_check(check, settings_.rules);
     if (!valid)
       return not_registered("check", check.name(), valid.error().detail);
     const auto* service = service_after_reload(check.service_id(), named);

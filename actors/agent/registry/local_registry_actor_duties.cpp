@@ -34,7 +34,7 @@ bool probe_alike(m::CheckDefinition one, m::CheckDefinition other) {
 
 service_plan_context local_registry_state::plan_context(definition_origin origin) const {
   return {.node = settings_.node.node(),
-          .rules = needs_.rules,
+          .rules = settings_.rules,
           .origin = origin,
           .sidecar_port =
               [this](const std::string& id) {
@@ -49,8 +49,8 @@ m::result<void> local_registry_state::check_write_allowed(const m::RequestContex
                                                           const std::string& service_id) {
   const auto* service = service_id.empty() ? nullptr : state_->find_service(service_id);
   if (service == nullptr)
-    return authorize(needs_.access, asked, resource::node, settings_.node.node(), access::write);
-  return authorize(needs_.access, asked, resource::service, service->service(), access::write);
+    return authorize(node_.access, asked, resource::node, settings_.node.node(), access::write);
+  return authorize(node_.access, asked, resource::service, service->service(), access::write);
 }
 
 void local_registry_state::apply(const service_plan& plan, definition_origin origin,
@@ -191,7 +191,7 @@ void local_registry_state::start_prober(const local_state::check_entry& check) {
     return;
   // Before the prober's own clock starts, or its expiry of a TTL would be dropped as too early.
   const auto started = now();
-  auto handle = needs_.start_prober(
+  auto handle = settings_.start_prober(
       {.definition = check.definition,
        .type = check.shown.type(),
        .origin = check.origin,

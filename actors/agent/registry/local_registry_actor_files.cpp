@@ -21,7 +21,7 @@ void drop_hosting(m::NodeService& service, std::set<std::string>& dropped) {
 
 void local_registry_state::keep_report(const std::string& check_id) {
   if (const auto* check = state_->find_check(check_id))
-    files_.keep_report(*check, needs_.unix_now_ns(), failures_.fence());
+    files_.keep_report(*check, node_.unix_now_ns(), failures_.fence());
 }
 
 // -- a start -------------------------------------------------------------------
@@ -29,7 +29,7 @@ void local_registry_state::keep_report(const std::string& check_id) {
 // Services only: their checks may belong to one that the configuration has yet to name.
 void local_registry_state::restore_services() {
   const auto services = files_.load(settings_.data_dir);
-  ports_.emplace(settings_.agent_listeners, files_.port_queues(), needs_.is_local_address);
+  ports_.emplace(settings_.agent_listeners, files_.port_queues(), settings_.is_local_address);
   for (const auto& service : services)
     restore_service(service);
 }
@@ -100,7 +100,7 @@ void local_registry_state::restore_check(const m::KeptCheck& kept) {
 
 void local_registry_state::restore_report(const local_state::check_entry& check) {
   const auto kept = files_.load_report(check.shown.check_id());
-  if (kept && kept->expires_unix_ns > needs_.unix_now_ns())
+  if (kept && kept->expires_unix_ns > node_.unix_now_ns())
     state_->update_check(kept->check_id, kept->status, kept->output, now());
 }
 

@@ -56,7 +56,7 @@ caf::result<m::Done> local_registry_state::give_order(const m::RequestContext& a
   query.set_node(node);
   auto promise = self_->make_response_promise<m::Done>();
   const auto failed = [promise](const caf::error& why) mutable { promise.deliver(why); };
-  self_->request(needs_.router, timeout_after_hold(catalog_margin), std::move(query))
+  self_->request(node_.waiting_router, node_.timeout_after_hold(catalog_margin), std::move(query))
       .then(
           [this, promise, failed, given = std::move(given), node,
            context = in_the_name_of(asked)](const m::HealthChecks& checks) mutable {
@@ -71,7 +71,9 @@ caf::result<m::Done> local_registry_state::give_order(const m::RequestContext& a
             wanted.set_node(found);
             wanted.set_skip_node_update(true);
             *wanted.add_checks() = check_of(given, found);
-            self_->request(needs_.router, timeout_after_hold(catalog_margin), std::move(proposal))
+            self_
+                ->request(node_.waiting_router, node_.timeout_after_hold(catalog_margin),
+                          std::move(proposal))
                 .then(
                     [promise](const m::CommandResult& outcome) mutable {
                       if (outcome.error().empty())

@@ -37,7 +37,7 @@ m::result<void> local_registry_state::permit_ports(const m::RequestContext& cont
   if (!conflict)
     return {};
   const auto* owner = state_->find_service(conflict->owner);
-  const bool may_read = owner == nullptr || authorize(needs_.access, context, resource::service,
+  const bool may_read = owner == nullptr || authorize(node_.access, context, resource::service,
                                                       owner->service(), access::read);
   return m::failure{m::errc::bad_request, "Service " + m::go_quote(plan.main.service.id()) + " " +
                                               conflict->text(may_read)};

@@ -27,7 +27,7 @@ void local_registry_state::follow_proxies() {
   for (const auto ticket : output.cancelled) {
     m::CancelQuery cancel;
     cancel.set_ticket(ticket);
-    self_->send(needs_.router, std::move(cancel));
+    self_->send(node_.waiting_router, std::move(cancel));
   }
   for (auto& [id, query] : output.requests)
     query_central_config(id, std::move(query));
@@ -59,7 +59,7 @@ void local_registry_state::expose_checks() {
 void local_registry_state::query_central_config(const std::string& id,
                                                 m::ServiceConfigQuery query) {
   const auto ticket = query.context().ticket();
-  self_->request(needs_.router, caf::infinite, std::move(query))
+  self_->request(node_.waiting_router, caf::infinite, std::move(query))
       .then(
           [this, id, ticket](m::ServiceConfigEntries& entries) {
             if (central_.on_response(id, ticket, position_of(entries.meta())))
@@ -123,11 +123,11 @@ m::LocalProxy local_registry_state::local_proxy(const std::string& id) const {
 }
 
 void local_registry_state::report_proxies() {
-  if (!needs_.on_proxies)
+  if (!settings_.on_proxies)
     return reports_.discard_changes();
   const auto build = [this](const std::string& id) { return local_proxy(id); };
   if (auto report = reports_.take_report(*state_, central_, build))
-    needs_.on_proxies(*std::move(report));
+    settings_.on_proxies(*std::move(report));
 }
 
 }  // namespace troupe::actors

@@ -13,9 +13,6 @@
 #include <string>
 #include <vector>
 
-#include <caf/stateful_actor.hpp>
-#include <caf/typed_event_based_actor.hpp>
-
 #include "actors/agent/registry/catalog_diff.hpp"
 #include "actors/agent/registry/central_config_core.hpp"
 #include "actors/agent/registry/exposed_checks.hpp"
@@ -33,8 +30,7 @@
 #include "actors/agent/registry/sync_rejections.hpp"
 #include "actors/agent/registry/sync_rounds.hpp"
 #include "actors/rpc/freshness.hpp"
-#include "actors/rpc/hold_timeout.hpp"
-#include "actors/runtime/next_tick.hpp"
+#include "actors/runtime/actor_state.hpp"
 #include "messages/limits.hpp"
 #include "messages/proposal.pb.h"
 
@@ -45,17 +41,15 @@ constexpr auto catalog_margin = std::chrono::seconds{8};
 // Of the check that the registry itself gives a service with a port conflict or a failing proxy.
 constexpr const char* problem_check_type = "proxy";
 
-class local_registry_state {
+class local_registry_state : public actor_state<local_registry_actor> {
  public:
-  using pointer = local_registry_actor::stateful_pointer<local_registry_state>;
   using time_point = std::chrono::steady_clock::time_point;
   static constexpr const char* name = "local_registry";
 
-  explicit local_registry_state(pointer self);
+  using actor_state::actor_state;
   ~local_registry_state();
 
-  local_registry_actor::behavior_type start(local_registry_settings settings,
-                                            local_registry_needs needs);
+  local_registry_actor::behavior_type start(local_registry_settings settings);
 
   // What a configuration names, by id.
   struct named_ids {
@@ -107,7 +101,7 @@ class local_registry_state {
   // -- from probers and from its own timer -----------------------------------
 
   void on_check_update(const m::CheckUpdate& update);
-  void on_tick(const m::RegistryTick& tick);
+  void on_tick(const m::RegistryNotice& tick);
   // What a check's own run or a report of it says: shown, told on and, when the check turned,
   // logged.
   void take_result(const local_state::check_entry& check, const std::string& status,
@@ -115,9 +109,9 @@ class local_registry_state {
 
   // -- permissions and tokens ------------------------------------------------------
 
-  bool acls_enabled() const { return was_denied_ || (needs_.access && needs_.access->enabled()); }
+  bool acls_enabled() const { return was_denied_ || (node_.access && node_.access->enabled()); }
   void subscribe_to_acl_changes();
-  void on_acl_change(const m::RegistryTick& change);
+  void on_acl_change(const m::RegistryNotice& change);
   m::result<caller_ptr> find_caller(const m::RequestContext& context) const;
   // The new definition, and those that it replaces.
   m::result<void> permit(const m::RegisterService& request, const service_plan& plan) const;
@@ -256,16 +250,13 @@ class local_registry_state {
 
   // -- time ------------------------------------------------------------------------
 
-  time_point now() const;
   void reap();
   void answer_waiters();
   bool answer_if_due(hash_waiter& waiter);
   void schedule_tick();
   time_point next_deadline() const;
 
-  pointer self_;
   local_registry_settings settings_;
-  local_registry_needs needs_;
   std::mt19937_64 random_;
   std::optional<local_state> state_;
   std::optional<anti_entropy_core> core_;
@@ -284,11 +275,11 @@ class local_registry_state {
   follower<> catalog_watch_;                   // anti_entropy_core decides when it is due
   seen_catalog seen_;
   sync_rounds rounds_;
-  failure_streak read_failures_;
-  failure_streak write_failures_;
-  sync_rejections rejections_;
+  failure_streak read_failures_{*node_.conditions};
+  failure_streak write_failures_{*node_.conditions};
+  sync_rejections rejections_{*node_.conditions};
   std::optional<service_reaper> reaper_;
-  next_tick<m::RegistryTick> tick_;
+  timer tick_{*self_, [this] { on_tick({}); }};
   bool tokens_are_tested_ = false;      // everything was sent with the present tokens
   bool was_denied_ = false;             // so the servers have ACLs, whatever this agent was told
   std::set<std::string> labelled_ids_;  // those with their own series in the metrics of denials

@@ -52,7 +52,7 @@ void proxy_ports::note_service(const local_state& state, const std::string& id) 
   owners_.put(id, std::move(claimant));
 }
 
-void proxy_ports::note_sidecar_problems(const local_state& state, const m::RegistryTick& report) {
+void proxy_ports::note_sidecar_problems(const local_state& state, const m::RegistryNotice& report) {
   for (const auto& [id, problem] : report.sidecar_problems()) {
     const auto* service = state.find_service(id);
     if (problem.empty() || service == nullptr || !m::is_hosted(*service))

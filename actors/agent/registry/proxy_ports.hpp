@@ -25,7 +25,7 @@ class proxy_ports {
 
   // The service was registered, changed or removed.
   void note_service(const local_state& state, const std::string& id);
-  void note_sidecar_problems(const local_state& state, const messages::RegistryTick& report);
+  void note_sidecar_problems(const local_state& state, const messages::RegistryNotice& report);
 
   // Why the plan cannot be registered.
   std::optional<port_conflict> conflict_of(const local_state& state,

@@ -44,7 +44,7 @@ void service_reaper::report_reaped(const local_state& state, time_point now) {
     auto reaped = reaped_instance(service, id);
     reaped.subject = id;
     reaped.title += ", on {node}";
-    reaped_[service] = {id, now + lost_service_lifetime, hold_conditions({std::move(reaped)})};
+    reaped_[service] = {id, now + lost_service_lifetime, table_->hold({std::move(reaped)})};
   }
 }
 

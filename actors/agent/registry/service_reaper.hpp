@@ -18,8 +18,8 @@ class service_reaper {
   using time_point = std::chrono::steady_clock::time_point;
   using name_test = std::function<bool(const std::string& service_name)>;
 
-  service_reaper(std::chrono::nanoseconds interval, time_point now)
-      : interval_(interval), reap_due_(now + interval) {}
+  service_reaper(condition_table& table, std::chrono::nanoseconds interval, time_point now)
+      : table_(&table), interval_(interval), reap_due_(now + interval) {}
 
   // The IDs of the services to remove; none before next_deadline().
   std::vector<std::string> take_due(const local_state& state, time_point now);
@@ -36,6 +36,7 @@ class service_reaper {
 
   void report_reaped(const local_state& state, time_point now);
 
+  condition_table* table_;
   std::chrono::nanoseconds interval_;
   time_point reap_due_;
   std::map<std::string, reaped_service> reaped_;  // by name

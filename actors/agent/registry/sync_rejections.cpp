@@ -68,7 +68,7 @@ void sync_rejections::report(local_state& state, bool was_compared) {
         return was_compared && state.node_in_sync();
     }
   });
-  conditions_ = hold_conditions(conditions(state));
+  conditions_ = table_->hold(conditions(state));
 }
 
 std::vector<condition> sync_rejections::conditions(const local_state& state) const {

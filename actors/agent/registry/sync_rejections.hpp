@@ -15,6 +15,8 @@ namespace troupe::actors {
 
 class sync_rejections {
  public:
+  explicit sync_rejections(condition_table& table) : table_(&table) {}
+
   void note_rejection(const sync_step& step, const messages::failure& why);
   void note_accepted(const sync_step& step);
   // The request of failed_checks_of() has failed too.
@@ -33,6 +35,7 @@ class sync_rejections {
   std::vector<condition> conditions(const local_state& state) const;
 
   std::map<std::pair<sync_item, std::string>, rejection> rejections_;
+  condition_table* table_;
   held_conditions conditions_;
 };
 

@@ -49,7 +49,7 @@ messages::result<void> api_listeners::start_dns() {
   if (!names)
     return names.error();
   dns = std::move(*names);
-  messages::RegistryTick opened;  // DNS is the last listener
+  messages::RegistryNotice opened;  // DNS is the last listener
   opened.set_listeners_opened(true);
   caf::anon_send(local.registry, std::move(opened));
   return {};

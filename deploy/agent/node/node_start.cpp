@@ -62,7 +62,6 @@ result<void> agent_actors::start_registry() {
   settings_of_it.data_dir = may_yield(config) ? data.directory->path().string() : config.data_dir;
   settings_of_it.check_update_interval = config.check_update_interval;
   settings_of_it.awaits_listeners = true;
-  settings_of_it.random_seed = actors::random_seed();
   settings_of_it.central_service_config = config.enable_central_service_config;
   settings_of_it.hosted_sidecars = config.connect.hosted_sidecars;
   settings_of_it.hosted_sidecars_from_api = config.connect.hosted_sidecars_from_api;
@@ -74,23 +73,25 @@ result<void> agent_actors::start_registry() {
   if (config.enable_agent_tls_for_checks)
     probes.agent_tls = security.tls.checks;
   probers = std::make_unique<prober_factory>(*host.system, host.threads, rpc.cache, config, probes);
-  actors::local_registry_needs needs;
-  needs.router = rpc.own_routers.front();
-  needs.rules = check_rules_of(config);
-  needs.start_prober = [this](const actors::prober_order& order) { return probers->start(order); };
-  needs.unix_now_ns = actors::unix_now_ns;
-  needs.cluster_nodes = members.counter();
-  needs.access = security.registry_access ? security.registry_access : security.access;
-  needs.tokens = security.tokens;
-  services = needs.services;
-  needs.is_local_address = may_be_local_address;
-  needs.is_leaving = [this] { return is_leaving.load(); };
-  needs.check_storable = [datacenter = config.datacenter](const messages::NodeService& service) {
+
+  settings_of_it.rules = check_rules_of(config);
+  settings_of_it.start_prober = [this](const actors::prober_order& order) {
+    return probers->start(order);
+  };
+
+  settings_of_it.tokens = security.tokens;
+  services = settings_of_it.services;
+  settings_of_it.is_local_address = may_be_local_address;
+  settings_of_it.is_leaving = [this] { return is_leaving.load(); };
+  settings_of_it.check_storable = [datacenter =
+                                       config.datacenter](const messages::NodeService& service) {
     return actors::consul::check_storable(datacenter, service);
   };
-  needs.on_proxies = proxy_reporter(mesh);
-  registry = host.own(
-      actors::spawn_local_registry(*host.system, std::move(settings_of_it), std::move(needs)));
+  settings_of_it.on_proxies = proxy_reporter(mesh);
+  auto context = host.context;
+  if (security.registry_access)
+    context.access = security.registry_access;
+  registry = actors::start_local_registry(context, std::move(settings_of_it));
   return {};
 }
 

@@ -198,7 +198,7 @@ class hosted_sidecars final : public io_actor<hosted_sidecars_actor> {
       problem = "not running" + (entry.last_error.empty() ? " yet" : ": " + entry.last_error);
     if (!problem || std::exchange(entry.reported_problem, problem) == problem)
       return;
-    m::RegistryTick tick;
+    m::RegistryNotice tick;
     (*tick.mutable_sidecar_problems())[id] = *problem;
     caf::anon_send(needs_.registry, std::move(tick));
   }

@@ -30,19 +30,19 @@ class local_registry_test : public testing::Test {
     settings.node.set_datacenter("dc1");
     settings.data_dir = data_dir;
     settings.own_thread = false;
-    local_registry_needs needs;
-    needs.router = tests::spawn_test_router(world.system, script);
-    needs.rules = tests::health_rules();
-    needs.start_prober = [this](const prober_order& order) {
+    node_context node{&world.system};
+    node.random_seed = [] { return 0; };
+    node.waiting_router = tests::spawn_test_router(world.system, script);
+    settings.rules = tests::health_rules();
+    settings.start_prober = [this](const prober_order& order) {
       orders.push_back(order);
       return world.system.spawn([]() -> health_prober_actor::behavior_type {
-        return {[](const m::TtlReport&) {}, [](const m::CheckStates&) {},
-                [](const m::ProbeTick&) {}};
+        return {[](const m::TtlReport&) {}, [](const m::CheckStates&) {}};
       });
     };
-    needs.unix_now_ns = [this] { return wall_ns; };
-    needs.cluster_nodes = [] { return std::size_t{1}; };
-    registry = spawn_local_registry(world.system, settings, std::move(needs));
+    node.unix_now_ns = [this] { return wall_ns; };
+    node.pool_members = [] { return std::size_t{1}; };
+    registry = start_local_registry(node, settings);
     EXPECT_TRUE(ask<m::Done>(configured));
   }
   void stop() {

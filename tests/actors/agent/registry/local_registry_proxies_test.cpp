@@ -26,7 +26,7 @@ class local_registry_proxies_test : public testing::Test {
   ~local_registry_proxies_test() override {
     caf::anon_send_exit(registry, caf::exit_reason::user_shutdown);
     script.on_tick = [this] { script.config_queries.clear(); };
-    caf::anon_send(caf::actor_cast<caf::actor>(router), m::CacheTick{});
+    caf::anon_send(caf::actor_cast<caf::actor>(router), caf::tick_atom::value);
     router = router_actor{};
     world.run();
   }
@@ -38,18 +38,19 @@ class local_registry_proxies_test : public testing::Test {
     settings.node.set_node("n1");
     settings.own_thread = false;
     settings.central_service_config = true;
-    local_registry_needs needs;
-    needs.router = router = tests::spawn_test_router(world.system, script);
-    needs.rules = tests::health_rules();
-    needs.start_prober = [this](const prober_order&) {
+    node_context node{&world.system};
+    node.random_seed = [] { return 0; };
+    node.waiting_router = router = tests::spawn_test_router(world.system, script);
+    settings.rules = tests::health_rules();
+    settings.start_prober = [this](const prober_order&) {
       return world.system.spawn(
-          [] { return tests::played<health_prober_actor>([](const m::ProbeTick&) {}); });
+          [] { return tests::played<health_prober_actor>([](const m::TtlReport&) {}); });
     };
-    needs.unix_now_ns = [] { return std::int64_t{1}; };
-    needs.cluster_nodes = [] { return std::size_t{1}; };
-    needs.tokens = tokens;
-    needs.on_proxies = [this](m::LocalProxies report) { reports.push_back(std::move(report)); };
-    registry = spawn_local_registry(world.system, settings, std::move(needs));
+    node.unix_now_ns = [] { return std::int64_t{1}; };
+    node.pool_members = [] { return std::size_t{1}; };
+    settings.tokens = tokens;
+    settings.on_proxies = [this](m::LocalProxies report) { reports.push_back(std::move(report)); };
+    registry = start_local_registry(node, settings);
     m::ConfiguredDefinitions all;
     EXPECT_TRUE(m::from_json(configured_service, *all.add_services()));
     send(all);
@@ -71,7 +72,7 @@ class local_registry_proxies_test : public testing::Test {
   template <class Response>
   void deliver(const Response& response) {
     script.on_tick = [this, response] { script.config_queries.back().promise.deliver(response); };
-    caf::anon_send(caf::actor_cast<caf::actor>(router), m::CacheTick{});
+    caf::anon_send(caf::actor_cast<caf::actor>(router), caf::tick_atom::value);
     world.run();
   }
   const m::ServiceConfigQuery& last_query() const { return script.config_queries.back().query; }

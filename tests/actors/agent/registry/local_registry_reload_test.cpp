@@ -26,19 +26,19 @@ class local_registry_reload : public testing::Test {
     settings.node.set_datacenter("dc1");
     settings.own_thread = false;
     settings.awaits_listeners = true;
-    local_registry_needs needs;
-    needs.router = tests::spawn_test_router(world.system, script);
-    needs.rules = tests::health_rules();
-    needs.start_prober = [this](const prober_order& order) {
+    node_context node{&world.system};
+    node.random_seed = [] { return 0; };
+    node.waiting_router = tests::spawn_test_router(world.system, script);
+    settings.rules = tests::health_rules();
+    settings.start_prober = [this](const prober_order& order) {
       started.insert(order.definition.id());
       return world.system.spawn([]() -> health_prober_actor::behavior_type {
-        return {[](const m::TtlReport&) {}, [](const m::CheckStates&) {},
-                [](const m::ProbeTick&) {}};
+        return {[](const m::TtlReport&) {}, [](const m::CheckStates&) {}};
       });
     };
-    needs.unix_now_ns = [] { return std::int64_t{0}; };
-    needs.cluster_nodes = [] { return std::size_t{1}; };
-    registry = spawn_local_registry(world.system, settings, std::move(needs));
+    node.unix_now_ns = [] { return std::int64_t{0}; };
+    node.pool_members = [] { return std::size_t{1}; };
+    registry = start_local_registry(node, settings);
     EXPECT_TRUE(reload({}));
   }
   ~local_registry_reload() override {
@@ -145,7 +145,7 @@ TEST_F(local_registry_reload, probes_wait_for_the_listeners) {
   ASSERT_TRUE(
       reload({}, {R"({"Name":"ttl","TTL":"1h"})", R"({"Name":"tcp","TCP":":1","Interval":"1s"})"}));
   EXPECT_EQ(std::exchange(started, {}), names{"ttl"});
-  m::RegistryTick opened;
+  m::RegistryNotice opened;
   opened.set_listeners_opened(true);
   self->send(registry, opened);
   world.run();

@@ -22,7 +22,7 @@ TEST_F(proxy_ports_test, the_end_of_a_problem_is_returned_once) {
 
 TEST_F(proxy_ports_test, a_problem_of_a_service_that_is_not_hosted_is_ignored) {
   register_service(R"({"Name": "web"})");
-  messages::RegistryTick report;
+  messages::RegistryNotice report;
   (*report.mutable_sidecar_problems())["web"] = "down";
   ports.note_sidecar_problems(state, report);
   EXPECT_TRUE(ports.take_problems(state, {}).empty());

@@ -37,7 +37,7 @@ struct router_script {
   int refusals = 0;
   std::vector<m::Command> proposed;
   std::vector<open_config_query> config_queries;  // for the test to answer
-  // A promise is delivered by its own actor: the router runs this on a CacheTick.
+  // A promise is delivered by its own actor: the router runs this on a tick_atom.
   std::function<void()> on_tick;
 };
 
@@ -72,7 +72,7 @@ inline actors::router_actor spawn_test_router(caf::actor_system& system, router_
               {query, self->make_response_promise<m::ServiceConfigEntries>()});
           return script.config_queries.back().promise;
         },
-        [&script](const m::CacheTick&) { script.on_tick(); },
+        [&script](caf::tick_atom) { script.on_tick(); },
         [&script](const m::Propose& proposal) -> caf::result<m::CommandResult> {
           if (script.fails)
             return actors::to_caf({m::errc::no_leader, "No cluster leader"});
