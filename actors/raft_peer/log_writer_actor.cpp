@@ -12,19 +12,10 @@
 
 namespace troupe::actors::raft {
 
-log_writer_actor::behavior_type log_writer(log_writer_state::pointer self,
-                                           std::shared_ptr<storage::raft_log> log,
-                                           std::shared_ptr<const current_snapshot_rules> rules,
-                                           const state_space& space) {
-  return self->state.start(std::move(log), std::move(rules), space);
-}
-
 log_writer_actor::behavior_type log_writer_state::start(
-    std::shared_ptr<storage::raft_log> log, std::shared_ptr<const current_snapshot_rules> rules,
-    const state_space& space) {
+    std::shared_ptr<storage::raft_log> log, std::shared_ptr<const current_snapshot_rules> rules) {
   log_ = std::move(log);
   rules_ = std::move(rules);
-  space_ = &space;
   return {
       // From the raft_peer.
       [this](m::AppendToLog& write) { return on_append(write); },
@@ -36,7 +27,7 @@ log_writer_actor::behavior_type log_writer_state::start(
 
 m::LogPersisted log_writer_state::on_append(m::AppendToLog& write) {
   needed_from_ = write.needed_from();
-  if (const auto bytes = space_->segment_bytes.load(); bytes != 0)
+  if (const auto bytes = node_.leads->space().segment_bytes.load(); bytes != 0)
     log_->set_segment_bytes(bytes);
   for (auto& entry : *write.mutable_entries())
     entries_.push_back(std::move(entry));
@@ -58,12 +49,12 @@ m::LogPersisted log_writer_state::on_append(m::AppendToLog& write) {
 void log_writer_state::on_compact(const m::CompactLog& request) {
   const messages::log_index covered{request.index()};
   auto entries = request.no_trailing() ? 0 : rules_->load()->trailing_entries;
-  auto bytes = space_->trailing_bytes.load();
+  auto bytes = node_.leads->space().trailing_bytes.load();
   if (!request.no_trailing() && needed_from_ != 0 && needed_from_ <= covered.value) {
     const auto& log = log_->view();
     const auto needed = log.bytes_after({needed_from_ - 1}) - log.bytes_after(covered);
     entries = std::max(entries, covered.value + 1 - needed_from_);
-    bytes = std::max(bytes, std::min(needed, space_->recovery_bytes.load()));
+    bytes = std::max(bytes, std::min(needed, node_.leads->space().recovery_bytes.load()));
   }
   if (auto done = log_->compact(covered, entries, bytes); !done)
     fatal("failed to truncate the Raft log: " + storage::remedy_while_running(done.error()));

@@ -11,18 +11,16 @@
 #include "actors/cluster_view/state_space.hpp"
 #include "actors/raft_peer/interface.hpp"
 #include "actors/raft_peer/snapshot_rules.hpp"
+#include "actors/runtime/actor_state.hpp"
 #include "storage/log/raft_log.hpp"
 
 namespace troupe::actors::raft {
 
-struct log_writer_state {
-  using pointer = log_writer_actor::stateful_pointer<log_writer_state>;
-
-  explicit log_writer_state(pointer self) : self_(self) {}
+struct log_writer_state : actor_state<log_writer_actor> {
+  using actor_state::actor_state;
 
   log_writer_actor::behavior_type start(std::shared_ptr<storage::raft_log> log,
-                                        std::shared_ptr<const current_snapshot_rules> rules,
-                                        const state_space& space);
+                                        std::shared_ptr<const current_snapshot_rules> rules);
 
   static inline const char* name = "log_writer";
 
@@ -31,18 +29,10 @@ struct log_writer_state {
   void on_compact(const m::CompactLog& request);
   m::LogReset on_reset(const m::ResetLog& request);
 
-  pointer self_;
   std::shared_ptr<storage::raft_log> log_;
   std::shared_ptr<const current_snapshot_rules> rules_;
-  const state_space* space_ = nullptr;  // outlives the actor
-  std::uint64_t needed_from_ = 0;       // as of the last write
-  std::vector<m::LogEntry> entries_;    // of the write under way
+  std::uint64_t needed_from_ = 0;     // as of the last write
+  std::vector<m::LogEntry> entries_;  // of the write under way
 };
-
-// To be spawned on a thread of its own.
-log_writer_actor::behavior_type log_writer(log_writer_state::pointer self,
-                                           std::shared_ptr<storage::raft_log> log,
-                                           std::shared_ptr<const current_snapshot_rules> rules,
-                                           const state_space& space);
 
 }  // namespace troupe::actors::raft

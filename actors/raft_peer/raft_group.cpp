@@ -13,6 +13,7 @@
 #include "actors/raft_peer/raft_peer_actor.hpp"
 #include "actors/raft_peer/snapshot_mover_actor.hpp"
 #include "actors/raft_peer/state_machine_actor.hpp"
+#include "actors/runtime/actor_state.hpp"
 #include "actors/runtime/outside.hpp"
 #include "actors/runtime/pooled_actor.hpp"
 #include "actors/runtime/spawn_metered.hpp"
@@ -115,7 +116,7 @@ messages::result<raft_storage> open_raft_storage(const storage::data_directory& 
   return raft_storage{std::move(*log), std::move(*machine)};
 }
 
-messages::result<raft_group> spawn_raft_group(caf::actor_system& system, raft_group_needs needs) {
+messages::result<raft_group> spawn_raft_group(const node_context& node, raft_group_needs needs) {
   if (auto valid = needs.options.validate(); !valid)
     return valid.error();
   if (auto recovered = recover_state(needs); !recovered)
@@ -123,12 +124,10 @@ messages::result<raft_group> spawn_raft_group(caf::actor_system& system, raft_gr
   const auto current_at = elapsed_clock::now() - age_at_start(needs.storage);
   publish_opened_state(needs, current_at);
   raft_group group;
+  auto& system = *node.system;
   auto& threads = *needs.threads;
-  group.log_writer = spawn_on<log_writer_actor, log_writer_state>(
-      system, threads,
-      [log = needs.storage.log, rules = needs.rules, shared = needs.shared](auto* self) {
-        return log_writer(self, log, rules, shared->space());
-      });
+  group.log_writer =
+      spawn_state_on<log_writer_state>(threads, node, needs.storage.log, needs.rules);
   const auto awaited = std::make_shared<awaited_results>();
   const auto checks = std::make_shared<state_checks>();
   checks->server_id = needs.options.self.value;

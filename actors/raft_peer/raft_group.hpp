@@ -15,6 +15,7 @@
 #include "actors/raft_peer/snapshot_rules.hpp"
 #include "actors/rpc/hold_timeout.hpp"
 #include "actors/runtime/handoff_pool.hpp"
+#include "actors/runtime/node_context.hpp"
 #include "messages/limits.hpp"
 #include "storage/data_dir/cluster_identity.hpp"
 #include "storage/data_dir/data_directory.hpp"
@@ -68,6 +69,6 @@ struct raft_group {
   state_machine_actor state_machine;
 };
 
-messages::result<raft_group> spawn_raft_group(caf::actor_system& system, raft_group_needs needs);
+messages::result<raft_group> spawn_raft_group(const node_context& node, raft_group_needs needs);
 
 }  // namespace troupe::actors::raft

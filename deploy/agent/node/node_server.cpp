@@ -115,7 +115,7 @@ result<void> server_actors::start_raft() {
   needs.rules = snapshots;
   raft_threads = std::make_unique<actors::raft::raft_threads>(*host.system);
   needs.threads = raft_threads.get();
-  auto group = actors::raft::spawn_raft_group(*host.system, std::move(needs));
+  auto group = actors::raft::spawn_raft_group(host.context, std::move(needs));
   if (!group)
     return group.error();
   raft = std::move(*group);

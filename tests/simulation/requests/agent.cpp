@@ -125,7 +125,7 @@ void agent::start_raft() {
       world_.fail("the cluster ID was not saved");
   };
   needs.refetch = [this](const std::string& why) { world_.fail("a server refetches: " + why); };
-  raft_ = checked(world_, actors::raft::spawn_raft_group(running.actors(), std::move(needs)));
+  raft_ = checked(world_, actors::raft::spawn_raft_group(node_, std::move(needs)));
   node_.raft_peer = raft_.peer;
   node_.state_machine = raft_.state_machine;
 }
