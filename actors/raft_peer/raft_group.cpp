@@ -16,7 +16,6 @@
 #include "actors/runtime/actor_state.hpp"
 #include "actors/runtime/outside.hpp"
 #include "actors/runtime/pooled_actor.hpp"
-#include "actors/runtime/spawn_metered.hpp"
 #include "messages/error_reason.hpp"
 #include "messages/limits/freshness.hpp"
 #include "storage/data_dir/disk_reserve.hpp"
@@ -156,13 +155,9 @@ messages::result<raft_group> spawn_raft_group(const node_context& node, raft_gro
       .log_writer = group.log_writer,
       .state_machine = machine_actor,
       .awaited = awaited,
-      .snapshot_mover = spawn_metered<caf::detached>(
-          system,
-          [stored = needs.storage.machine, machine_actor](snapshot_mover_state::pointer self) {
-            return snapshot_mover(self, stored, [machine_actor] {
-              caf::anon_send(machine_actor, m::TakeSnapshot{});
-            });
-          }),
+      .snapshot_mover = spawn_state<snapshot_mover_state, caf::detached>(
+          node, needs.storage.machine,
+          [machine_actor] { caf::anon_send(machine_actor, m::TakeSnapshot{}); }),
       .shared = needs.shared,
       .send_to_server = std::move(needs.send_to_server),
       .find_server = std::move(needs.find_server),

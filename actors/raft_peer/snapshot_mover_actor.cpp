@@ -35,12 +35,6 @@ void snapshot_mover_state::closes_file::operator()(const int* file) const {
   delete file;
 }
 
-snapshot_mover_actor::behavior_type snapshot_mover(snapshot_mover_state::pointer self,
-                                                   std::shared_ptr<storage::state_machine> machine,
-                                                   std::function<void()> take_snapshot) {
-  return self->state.start(std::move(machine), std::move(take_snapshot));
-}
-
 snapshot_mover_actor::behavior_type snapshot_mover_state::start(
     std::shared_ptr<storage::state_machine> machine, std::function<void()> take_snapshot) {
   machine_ = std::move(machine);
@@ -49,8 +43,6 @@ snapshot_mover_actor::behavior_type snapshot_mover_state::start(
       // From the raft_peer.
       [this](const m::ReadSnapshotPiece& request) { return on_read(request); },
       [this](const m::StoreSnapshotPiece& request) { return on_store(request); },
-      // From its own timer.
-      [this](const m::RaftTick&) { close_unused(); },
   };
 }
 
@@ -75,12 +67,12 @@ messages::result<snapshot_mover_state::sending*> snapshot_mover_state::open_newe
 messages::result<void> snapshot_mover_state::verify_before_sending(
     const storage::snapshot_file& snapshot) {
   constexpr auto trusted_for = std::chrono::seconds{10};  // a first piece is often sent twice
-  if (verified_ == snapshot.path && self_->clock().now() - verified_at_ < trusted_for)
+  if (verified_ == snapshot.path && self_->now() - verified_at_ < trusted_for)
     return {};
   auto sound = storage::verify_snapshot(snapshot.path);
   if (sound) {
     verified_ = snapshot.path;
-    verified_at_ = self_->clock().now();
+    verified_at_ = self_->now();
   } else if (sound.error().code == errc::corrupt) {
     log::warn("raft: snapshot failed verification, taking a new one: {}", sound.error().detail);
     machine_->snapshots().set_aside(snapshot);
@@ -90,18 +82,16 @@ messages::result<void> snapshot_mover_state::verify_before_sending(
 }
 
 void snapshot_mover_state::close_unused() {
-  const auto now = self_->clock().now();
+  const auto now = self_->now();
   std::erase_if(sending_, [&](const auto& one) { return now - one.second.used > unused_max; });
   if (receiving_ && now - received_at_ > unused_max)
     drop_received();
-  is_timer_armed_ = false;
   if (receiving_ || !sending_.empty())
     arm_timer();
 }
 
 void snapshot_mover_state::arm_timer() {
-  if (!std::exchange(is_timer_armed_, true))
-    self_->delayed_send(self_, unused_max / 4, m::RaftTick{});
+  sweep_.fire_within(unused_max / 4);
 }
 
 void snapshot_mover_state::drop_received() {
@@ -122,7 +112,7 @@ caf::result<m::SnapshotPiece> snapshot_mover_state::on_read(const m::ReadSnapsho
       return to_caf(opened.error());
     from = *opened;
   }
-  from->used = self_->clock().now();
+  from->used = self_->now();
   m::SnapshotPiece piece;
   piece.set_index(from->snapshot.position.index.value);
   piece.set_term(from->snapshot.position.term.value);
@@ -163,7 +153,7 @@ caf::result<m::SnapshotPieceStored> snapshot_mover_state::on_store(
     drop_received();
     return to_caf(why);
   }
-  received_at_ = self_->clock().now();
+  received_at_ = self_->now();
   if (request.is_last())
     receiving_.reset();
   else

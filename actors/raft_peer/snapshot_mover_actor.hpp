@@ -12,6 +12,7 @@
 #include <string>
 
 #include "actors/rpc/interface.hpp"
+#include "actors/runtime/actor_state.hpp"
 #include "storage/state_machine.hpp"
 
 namespace troupe::actors::raft {
@@ -20,15 +21,12 @@ using snapshot_mover_actor = caf::typed_actor<
     // Fails with errc::unavailable if there is no snapshot, or errc::io.
     caf::replies_to<m::ReadSnapshotPiece>::with<m::SnapshotPiece>,
     // Not durable yet: adopting the whole file makes it so. Fails with errc::io.
-    caf::replies_to<m::StoreSnapshotPiece>::with<m::SnapshotPieceStored>,
-    // INTERNAL: a transfer may have been abandoned.
-    caf::reacts_to<m::RaftTick>>;
+    caf::replies_to<m::StoreSnapshotPiece>::with<m::SnapshotPieceStored>>;
 
-struct snapshot_mover_state {
-  using pointer = snapshot_mover_actor::stateful_pointer<snapshot_mover_state>;
+struct snapshot_mover_state : actor_state<snapshot_mover_actor> {
+  using actor_state::actor_state;
 
-  explicit snapshot_mover_state(pointer self) : self_(self) {}
-
+  // `take_snapshot` replaces one that is found damaged.
   snapshot_mover_actor::behavior_type start(std::shared_ptr<storage::state_machine> machine,
                                             std::function<void()> take_snapshot);
 
@@ -53,20 +51,14 @@ struct snapshot_mover_state {
   void arm_timer();
   void drop_received();
 
-  pointer self_;
   std::shared_ptr<storage::state_machine> machine_;
   std::map<std::string, sending> sending_;  // by the server it goes to
   file receiving_;
   std::chrono::steady_clock::time_point received_at_;
-  bool is_timer_armed_ = false;
+  timer sweep_{*self_, [this] { close_unused(); }};
   std::function<void()> take_snapshot_;
   std::filesystem::path verified_;
   std::chrono::steady_clock::time_point verified_at_;
 };
-
-// To be spawned detached. `take_snapshot` replaces one that is found damaged.
-snapshot_mover_actor::behavior_type snapshot_mover(snapshot_mover_state::pointer self,
-                                                   std::shared_ptr<storage::state_machine> machine,
-                                                   std::function<void()> take_snapshot);
 
 }  // namespace troupe::actors::raft
