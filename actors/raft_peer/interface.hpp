@@ -27,9 +27,7 @@ using state_machine_actor =
 using installing_state_machine_actor =
     state_machine_actor::extend<caf::replies_to<m::InstallReceived>::with<m::SnapshotInstalled>,
                                 // Before a log write that the volume may have no room for.
-                                caf::replies_to<m::AwaitSpace>::with<m::SpaceReviewed>,
-                                // INTERNAL: it is time to measure the volume.
-                                caf::reacts_to<m::RaftTick>>;
+                                caf::replies_to<m::AwaitSpace>::with<m::SpaceReviewed>>;
 
 // What a raft_peer takes from other nodes, by a link. Commands are none of it: they come to a
 // router, which looks at what is asked and by whom.

@@ -3,10 +3,8 @@
 #include <algorithm>
 #include <utility>
 
-#include <caf/typed_event_based_actor.hpp>
-
+#include "actors/runtime/actor_state.hpp"
 #include "actors/runtime/errors.hpp"
-#include "actors/runtime/exceptions.hpp"
 #include "actors/system/failed_sync.hpp"
 #include "actors/telemetry/log.hpp"
 
@@ -15,7 +13,7 @@ namespace troupe::actors::raft {
 namespace {
 
 template <class Report>
-caf::result<Report> after_cut(snapshot_taker_actor::pointer self,
+caf::result<Report> after_cut(actor_of<snapshot_taker_actor>* self,
                               const log_writer_actor& log_writer, std::uint64_t index,
                               bool no_trailing, const Report& report) {
   m::CompactLog cut;
@@ -41,40 +39,42 @@ m::SpaceReclaimed reclaim(const storage::state_machine& machine, const m::Reclai
   return report;
 }
 
-snapshot_taker_actor::behavior_type snapshot_taker(
-    snapshot_taker_actor::pointer self, const std::shared_ptr<storage::state_machine>& machine,
-    const log_writer_actor& log_writer) {
-  exceptions_are_fatal(*self);
-  // A state machine that waits for space has not seen the last response.
-  const auto newest = std::make_shared<std::uint64_t>(0);
-  return {
-      [=](const m::TakeSnapshot& request) -> caf::result<m::SnapshotTaken> {
-        const auto taken = exit_if_sync_failed(machine->take_snapshot());
-        if (!taken)
-          return to_caf(taken.error());
-        *newest = taken->position.index.value;
-        m::SnapshotTaken report;
-        report.set_index(taken->position.index.value);
-        report.set_term(taken->position.term.value);
-        report.set_size_bytes(taken->bytes);
-        return after_cut(self, log_writer, report.index(), request.no_trailing(), report);
-      },
-      [=](m::ReclaimSpace& request) {
-        request.set_snapshot_index(std::max(request.snapshot_index(), *newest));
-        return after_cut(self, log_writer, request.snapshot_index(), false,
-                         reclaim(*machine, request));
-      },
-  };
-}
+struct snapshot_taker : actor_state<snapshot_taker_actor> {
+  static constexpr const char* name = "snapshot_taker";
+  using actor_state::actor_state;
+
+  snapshot_taker_actor::behavior_type start(const std::shared_ptr<storage::state_machine>& machine,
+                                            const log_writer_actor& log_writer) {
+    auto* const self = self_;
+    // A state machine that waits for space has not seen the last response.
+    const auto newest = std::make_shared<std::uint64_t>(0);
+    return {
+        [=](const m::TakeSnapshot& request) -> caf::result<m::SnapshotTaken> {
+          const auto taken = exit_if_sync_failed(machine->take_snapshot());
+          if (!taken)
+            return to_caf(taken.error());
+          *newest = taken->position.index.value;
+          m::SnapshotTaken report;
+          report.set_index(taken->position.index.value);
+          report.set_term(taken->position.term.value);
+          report.set_size_bytes(taken->bytes);
+          return after_cut(self, log_writer, report.index(), request.no_trailing(), report);
+        },
+        [=](m::ReclaimSpace& request) {
+          request.set_snapshot_index(std::max(request.snapshot_index(), *newest));
+          return after_cut(self, log_writer, request.snapshot_index(), false,
+                           reclaim(*machine, request));
+        },
+    };
+  }
+};
 
 }  // namespace
 
-snapshot_taker_actor spawn_snapshot_taker(caf::actor_system& system,
+snapshot_taker_actor spawn_snapshot_taker(const node_context& node,
                                           const std::shared_ptr<storage::state_machine>& machine,
                                           const log_writer_actor& log_writer) {
-  return system.spawn<caf::detached>([machine, log_writer](snapshot_taker_actor::pointer self) {
-    return snapshot_taker(self, machine, log_writer);
-  });
+  return spawn_state<snapshot_taker, caf::detached>(node, machine, log_writer);
 }
 
 }  // namespace troupe::actors::raft

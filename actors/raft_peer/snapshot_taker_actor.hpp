@@ -3,9 +3,8 @@
 
 #include <memory>
 
-#include <caf/actor_system.hpp>
-
 #include "actors/raft_peer/interface.hpp"
+#include "actors/runtime/node_context.hpp"
 #include "storage/state_machine.hpp"
 
 namespace troupe::actors::raft {
@@ -16,7 +15,7 @@ using snapshot_taker_actor =
                      caf::replies_to<m::ReclaimSpace>::with<m::SpaceReclaimed>>;
 
 // On a thread of its own.
-snapshot_taker_actor spawn_snapshot_taker(caf::actor_system& system,
+snapshot_taker_actor spawn_snapshot_taker(const node_context& node,
                                           const std::shared_ptr<storage::state_machine>& machine,
                                           const log_writer_actor& log_writer);
 

@@ -5,9 +5,8 @@
 #include <utility>
 
 #include <caf/actor_system.hpp>
-#include <caf/event_based_actor.hpp>
 
-#include "actors/runtime/exceptions.hpp"
+#include "actors/runtime/actor_state.hpp"
 #include "actors/runtime/outside.hpp"
 #include "actors/telemetry/log.hpp"
 #include "actors/telemetry/metrics.hpp"
@@ -24,7 +23,7 @@ struct frozen_state {
   std::uint64_t index = 0;
 };
 
-void hash_and_report(const frozen_state& state, state_checks& checks) {
+void hash_and_report(const frozen_state& state, state_checks& checks, metrics_registry& metrics) {
   const auto began = steady_now();
   if (const auto digest = storage::hash_state(state.moment, checks.is_cancelled)) {
     const auto took = steady_now() - began;
@@ -34,9 +33,7 @@ void hash_and_report(const frozen_state& state, state_checks& checks) {
     report->set_duration_ms(static_cast<std::uint64_t>(
         std::chrono::duration_cast<std::chrono::milliseconds>(took).count()));
     checks.hash.store(std::move(report));
-    process_metrics()
-        .sample({"raft.state_check.hash"}, "Time to hash the state, in milliseconds.")
-        .add(took);
+    metrics.sample({"raft.state_check.hash"}, "Time to hash the state, in milliseconds.").add(took);
   }
   checks.is_hashing = false;
 }
@@ -49,7 +46,7 @@ bool state_checks::must_refetch(const messages::StateVerdict& verdict) const {
   });
 }
 
-void start_hashing(caf::actor_system& system, const std::shared_ptr<state_checks>& checks,
+void start_hashing(const node_context& node, const std::shared_ptr<state_checks>& checks,
                    const std::shared_ptr<storage::state_machine>& machine) {
   if (checks->is_hashing)
     return;
@@ -61,13 +58,13 @@ void start_hashing(caf::actor_system& system, const std::shared_ptr<state_checks
   checks->is_hashing = true;
   auto state = std::make_shared<frozen_state>(
       frozen_state{machine, std::move(*moment), machine->applied().index.value});
-  system.spawn<caf::detached>(
-      [checks, state = std::move(state)](caf::event_based_actor* self) mutable {
-        exceptions_are_fatal(*self);
-        // An open transaction keeps pages from being reused, however long CAF holds this function.
-        const auto held = std::move(state);
-        hash_and_report(*held, *checks);
-      });
+  spawn_task<caf::detached>(node,
+                            [checks, state = std::move(state)](actor_of<caf::actor>* self) mutable {
+                              // An open transaction keeps pages from being reused, however long CAF
+                              // holds this function.
+                              const auto held = std::move(state);
+                              hash_and_report(*held, *checks, *self->own_node().metrics);
+                            });
 }
 
 }  // namespace troupe::actors::raft

@@ -10,6 +10,7 @@
 #include <string>
 
 #include "actors/runtime/latest.hpp"
+#include "actors/runtime/node_context.hpp"
 #include "messages/cluster/raft.pb.h"
 #include "storage/state_machine.hpp"
 
@@ -35,7 +36,7 @@ struct state_checks {
 
 // Hashes the state of this moment on a thread of its own, unless one is at work already. Called on
 // the state machine's thread, between two batches.
-void start_hashing(caf::actor_system& system, const std::shared_ptr<state_checks>& checks,
+void start_hashing(const node_context& node, const std::shared_ptr<state_checks>& checks,
                    const std::shared_ptr<storage::state_machine>& machine);
 
 }  // namespace troupe::actors::raft

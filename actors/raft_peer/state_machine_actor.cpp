@@ -5,8 +5,6 @@
 
 #include <caf/actor_cast.hpp>
 #include <caf/send.hpp>
-#include <caf/stateful_actor.hpp>
-#include <caf/typed_event_based_actor.hpp>
 
 #include "actors/runtime/envelope.hpp"
 #include "actors/runtime/errors.hpp"
@@ -69,29 +67,25 @@ void publish_kv_quotas(const storage::state_machine& machine, state_space& space
   space.has_kv_quotas = !found || *found;
 }
 
-installing_state_machine_actor::behavior_type state_machine(state_machine_state::pointer self,
-                                                            state_machine_needs needs) {
-  return self->state.start(std::move(needs));
-}
-
 installing_state_machine_actor::behavior_type state_machine_state::start(
-    state_machine_needs needs) {
-  needs_ = std::move(needs);
-  snapshot_taker_ = spawn_snapshot_taker(self_->system(), needs_.machine, needs_.log_writer);
+    state_machine_settings settings) {
+  settings_ = std::move(settings);
+  snapshot_taker_ = spawn_snapshot_taker(node_, settings_.machine, settings_.log_writer);
   self_->link_to(snapshot_taker_);
-  snapshot_time_ = &needs_.metrics->sample(
-      {"raft.snapshot.takeSnapshot"}, "Time to take a snapshot of the state, in milliseconds.");
+  snapshot_time_ = &node_.metrics->sample({"raft.snapshot.takeSnapshot"},
+                                          "Time to take a snapshot of the state, in milliseconds.");
   snapshots_failed_ =
-      &needs_.metrics->counter({"raft.snapshot.failed"}, "Raft snapshots that failed.");
-  const auto snapshots = needs_.machine->snapshots().list();
+      &node_.metrics->counter({"raft.snapshot.failed"}, "Raft snapshots that failed.");
+  const auto snapshots = settings_.machine->snapshots().list();
   if (!snapshots.empty())
     snapshot_index_ = snapshots.front().position.index.value;
-  needs_.checks->committed_cluster_id = needs_.machine->cluster_id();
-  if (needs_.machine->report().needs_snapshot)
+  settings_.checks->committed_cluster_id = settings_.machine->cluster_id();
+  if (settings_.machine->report().needs_snapshot)
     take_snapshot();
-  if (needs_.volume) {
-    space_.emplace(*needs_.volume, *needs_.metrics);
-    on_tick();
+  if (settings_.volume) {
+    space_.emplace(*settings_.volume, *node_.metrics);
+    review_space();
+    self_->every(std::chrono::seconds{1}, [this] { review_space(); });  // others use the volume too
   }
   self_->set_down_handler([this](const caf::down_msg& down) {
     std::erase_if(subscribers_, [&](const subscriber& one) { return one.actor == down.source; });
@@ -106,8 +100,6 @@ installing_state_machine_actor::behavior_type state_machine_state::start(
       // From the raft_peer.
       [this](const m::InstallReceived& request) { return on_install(request); },
       [this](const m::AwaitSpace& request) { return on_await_space(request); },
-      // From its own timer.
-      [this](const m::RaftTick&) { on_tick(); },
   };
 }
 
@@ -118,27 +110,27 @@ caf::result<m::Applied> state_machine_state::on_apply(m::ApplyEntries& request) 
     entries_.push_back(std::move(entry));
   }
   const bool is_awaited = request.awaited_from() != 0;
-  needs_.machine->follow_catalog(needs_.catalog_followers != nullptr &&
-                                 needs_.catalog_followers->any());
-  needs_.machine->set_complete(needs_.shared->is_complete());
+  settings_.machine->follow_catalog(node_.catalog_followers != nullptr &&
+                                    node_.catalog_followers->any());
+  settings_.machine->set_complete(node_.leads->is_complete());
   auto batch = storage::process_disk_reserve().retry_while_full([&] {
     auto attempt =
-        needs_.machine->apply(entries_, {is_awaited ? request.awaited_from() : UINT64_MAX});
+        settings_.machine->apply(entries_, {is_awaited ? request.awaited_from() : UINT64_MAX});
     if (!attempt && attempt.error().reason == m::error_reason::disk_full)
       reclaim_while_blocked();
     return attempt;
   });
   if (!batch)
     fatal("failed to apply the Raft log: " + storage::remedy_while_running(batch.error()));
-  needs_.checks->committed_cluster_id = needs_.machine->cluster_id();
+  settings_.checks->committed_cluster_id = settings_.machine->cluster_id();
   // The raft_peer ends a batch with it.
   if (const auto check = entries_.empty() ? std::nullopt : storage::state_check_in(entries_.back()))
     on_state_check(*check);
   entries_.clear();
   m::Applied applied;
-  applied.set_index(needs_.machine->applied().index.value);
-  needs_.shared->applied(applied.index());  // before anybody can ask for what was written
-  expose_to_readers(batch->changes);        // likewise
+  applied.set_index(settings_.machine->applied().index.value);
+  node_.leads->applied(applied.index());  // before anybody can ask for what was written
+  expose_to_readers(batch->changes);      // likewise
   // Also before the response: a writer's next write must meet the limit as this one has left it.
   const bool is_large = !batch->changes.subtrees.empty() || batch->changes.everything;
   const bool measures = space_ && (space_->on_applied(bytes) || is_large || is_refusing());
@@ -162,7 +154,7 @@ caf::result<m::Applied> state_machine_state::on_apply(m::ApplyEntries& request) 
 }
 
 void state_machine_state::answer_writers(std::vector<m::CommandResult>& results) {
-  for (auto& one : std::exchange(*needs_.awaited, {})) {
+  for (auto& one : std::exchange(*settings_.awaited, {})) {
     if (one.measure != nullptr)
       one.measure->add(elapsed_clock::now() - one.since);
     take_over(*self_, one.promise).deliver(std::move(results.at(one.place)));
@@ -190,7 +182,7 @@ caf::result<m::SnapshotTaken> state_machine_state::on_take_snapshot(
 // storage/state_machine.hpp.
 caf::result<m::SnapshotInstalled> state_machine_state::on_install(
     const m::InstallReceived& request) {
-  const auto& snapshots = needs_.machine->snapshots();
+  const auto& snapshots = settings_.machine->snapshots();
   const auto adopted = exit_if_sync_failed(snapshots.adopt(snapshots.receiving_path()));
   if (!adopted)
     return to_caf(adopted.error());
@@ -201,7 +193,7 @@ caf::result<m::SnapshotInstalled> state_machine_state::on_install(
   reset.set_index(request.index());
   reset.set_term(request.term());
   auto promise = self_->make_response_promise<m::SnapshotInstalled>();
-  self_->request(needs_.log_writer, caf::infinite, std::move(reset))
+  self_->request(settings_.log_writer, caf::infinite, std::move(reset))
       .then([this, promise,
              adopted = *adopted](const m::LogReset&) mutable { promise.deliver(restore(adopted)); },
             [](const caf::error&) { fatal("the Raft log writer exited unexpectedly"); });
@@ -209,40 +201,40 @@ caf::result<m::SnapshotInstalled> state_machine_state::on_install(
 }
 
 m::SnapshotInstalled state_machine_state::restore(const storage::snapshot_file& adopted) {
-  const auto changes = needs_.machine->restore(adopted);
+  const auto changes = settings_.machine->restore(adopted);
   if (!changes)
     fatal("failed to install a snapshot: " + storage::remedy_while_running(changes.error()));
   snapshot_index_ = adopted.position.index.value;
   if (space_)
     space_->on_snapshot(adopted.position.index);
   review_space();
-  needs_.checks->committed_cluster_id = needs_.machine->cluster_id();
+  settings_.checks->committed_cluster_id = settings_.machine->cluster_id();
   expose_to_readers(*changes);
   publish(*changes);
   state_replaced_ = false;  // it is of a snapshot
   m::SnapshotInstalled installed;
   installed.set_index(adopted.position.index.value);
   installed.set_term(adopted.position.term.value);
-  *installed.mutable_configuration() = needs_.machine->configuration();
-  installed.set_configuration_index(needs_.machine->configuration_index().value);
+  *installed.mutable_configuration() = settings_.machine->configuration();
+  installed.set_configuration_index(settings_.machine->configuration_index().value);
   return installed;
 }
 
 // After the commit, and in this order: the index and the adoption admit requests that must see
 // neither the earlier state nor its cached permissions.
 void state_machine_state::expose_to_readers(const storage::change_set& changes) const {
-  if (needs_.access_changed && changes.touches(storage::topics::acl))
-    needs_.access_changed();
+  if (settings_.access_changed && changes.touches(storage::topics::acl))
+    settings_.access_changed();
   if (changes.touches(storage::topics::kv_quotas))
-    publish_kv_quotas(*needs_.machine, needs_.shared->space());
-  needs_.shared->set_shown_index(needs_.machine->shown_index());
-  needs_.shared->set_facts(needs_.machine->facts());
+    publish_kv_quotas(*settings_.machine, node_.leads->space());
+  node_.leads->set_shown_index(settings_.machine->shown_index());
+  node_.leads->set_facts(settings_.machine->facts());
 }
 
 void state_machine_state::log_timeline(const storage::change_set& changes) {
   if (changes.told.empty())
     return;
-  for (const auto& line : needs_.lines.of(changes.told, self_->clock().now(), unix_now_ns()))
+  for (const auto& line : settings_.lines.of(changes.told, now(), node_.unix_now_ns()))
     log::info("{}", line);
 }
 
@@ -252,9 +244,9 @@ void state_machine_state::publish(const storage::change_set& changes) {
   if (changes.everything)
     state_replaced_ = true;
   if (changes.empty() || subscribers_.empty() ||
-      (needs_.watchers != nullptr && is_of_keys_alone(changes) && !needs_.watchers->any()))
+      (node_.watchers != nullptr && is_of_keys_alone(changes) && !node_.watchers->any()))
     return;
-  const auto message = caf::make_message(to_message(changes, needs_.machine->shown_index()));
+  const auto message = caf::make_message(to_message(changes, settings_.machine->shown_index()));
   for (const auto& [actor, wanted] : subscribers_) {
     if (is_subscribed_to(wanted, changes))
       caf::anon_send(actor, message);
@@ -263,12 +255,12 @@ void state_machine_state::publish(const storage::change_set& changes) {
 
 void state_machine_state::on_state_check(const m::StateCheck& check) {
   if (!check.has_verdict())
-    return start_hashing(self_->system(), needs_.checks, needs_.machine);
+    return start_hashing(node_, settings_.checks, settings_.machine);
   const auto& verdict = check.verdict();
-  const auto own = needs_.checks->hash.load();
-  if (needs_.checks->must_refetch(verdict) && needs_.checks->refetch) {
-    needs_.checks->refetch("the state hash at index " + std::to_string(verdict.index()) +
-                           " differs from the majority's");
+  const auto own = settings_.checks->hash.load();
+  if (settings_.checks->must_refetch(verdict) && settings_.checks->refetch) {
+    settings_.checks->refetch("the state hash at index " + std::to_string(verdict.index()) +
+                              " differs from the majority's");
   } else if (!verdict.no_majority() && own && own->index() == verdict.index()) {
     // The diverged server should get this state, which is verified. An older snapshot is not, and
     // replaying entries of another version may be what made it differ.
@@ -279,9 +271,9 @@ void state_machine_state::on_state_check(const m::StateCheck& check) {
 }
 
 void state_machine_state::snapshot_if_due() {
-  const auto applied = needs_.machine->applied().index.value;
-  const auto now = self_->clock().now();
-  const auto rules = needs_.rules->load();
+  const auto applied = settings_.machine->applied().index.value;
+  const auto now = self_->now();
+  const auto rules = settings_.rules->load();
   if (jobs_ == 0 && (!snapshot_begun_ || now >= *snapshot_begun_ + rules->interval_min) &&
       (applied >= snapshot_index_ + rules->threshold_entries || state_replaced_))
     take_snapshot();
@@ -290,16 +282,16 @@ void state_machine_state::snapshot_if_due() {
 void state_machine_state::take_snapshot(const m::TakeSnapshot& request, snapshot_promise promise) {
   ++jobs_;
   state_replaced_ = false;
-  const auto began = self_->clock().now();
+  const auto began = self_->now();
   snapshot_begun_ = began;
-  const auto applied = needs_.machine->applied().index.value;
+  const auto applied = settings_.machine->applied().index.value;
   self_->request(snapshot_taker_, caf::infinite, request)
       .then(
           [this, applied, began, promise](const m::SnapshotTaken& taken) mutable {
             --jobs_;
             snapshot_index_ = std::max(snapshot_index_, applied);
-            snapshot_time_->add(self_->clock().now() - began);
-            clear_condition("raft_snapshot");
+            snapshot_time_->add(self_->now() - began);
+            node_.conditions->clear("raft_snapshot");
             if (space_)
               space_->on_snapshot({taken.index()});
             if (promise.pending())
@@ -317,13 +309,13 @@ void state_machine_state::take_snapshot(const m::TakeSnapshot& request, snapshot
 // The log keeps all that the snapshot would have covered, so a later attempt is soon enough.
 void state_machine_state::on_snapshot_failed(const caf::error& why) {
   snapshots_failed_->add();
-  raise_condition({.kind = "raft_snapshot",
-                   .title = "Server {node} cannot write Raft snapshots",
-                   .cause = text_of(why)},
-                  until_cleared);
+  node_.conditions->raise({.kind = "raft_snapshot",
+                           .title = "Server {node} cannot write Raft snapshots",
+                           .cause = text_of(why)},
+                          until_cleared);
   log::warn("raft: failed to take a snapshot, so the log keeps growing: {}", text_of(why));
   if (space_)
-    space_->on_snapshot_failed(self_->clock().now());
+    space_->on_snapshot_failed(self_->now());
   review_space();
 }
 
@@ -339,17 +331,9 @@ caf::result<m::SpaceReviewed> state_machine_state::on_await_space(const m::Await
   return promise;
 }
 
-// Others fill and free the volume too.
-void state_machine_state::on_tick() {
-  const auto now = self_->clock().now();
-  tick_.came(now);
-  tick_.send_at(self_, now + until_next_second(now));
-  review_space();
-}
-
 // Then any delete may end it.
 bool state_machine_state::is_refusing() const {
-  const auto& space = needs_.shared->space();
+  const auto& space = node_.leads->space();
   return space.lacks_space || space.state_bytes >= space.limit();
 }
 
@@ -362,14 +346,14 @@ void state_machine_state::review_space() {
 
 void state_machine_state::use_measurement() {
   if (jobs_ == 0) {
-    auto job = space_->next_job(wanted_space_, self_->clock().now());
+    auto job = space_->next_job(wanted_space_, self_->now());
     if (const auto* snapshot = std::get_if<m::TakeSnapshot>(&job))
       take_snapshot(*snapshot);
     else if (auto* request = std::get_if<m::ReclaimSpace>(&job))
       reclaim(std::move(*request));
   }
   if (space_->is_undecided())
-    tick_.send_at(self_, self_->clock().now() + std::chrono::milliseconds{25});
+    tick_.fire_within(std::chrono::milliseconds{25});
   const bool may_free_more = jobs_ > 0 || space_->is_undecided();
   if (wanted_space_ != 0 && (!may_free_more || space_->has_room_for(wanted_space_))) {
     wanted_space_ = 0;
@@ -392,7 +376,7 @@ void state_machine_state::reclaim(m::ReclaimSpace request) {
       .then(
           [this](const m::SpaceReclaimed& report) {
             --jobs_;
-            space_->on_reclaimed(report, self_->clock().now());
+            space_->on_reclaimed(report, self_->now());
             review_space();
           },
           [](const caf::error&) {});  // the log writer has exited, and all are about to

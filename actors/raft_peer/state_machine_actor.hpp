@@ -23,34 +23,28 @@
 #include "actors/raft_peer/space_keeper.hpp"
 #include "actors/raft_peer/state_checks.hpp"
 #include "actors/raft_peer/timeline_lines.hpp"
-#include "actors/runtime/next_tick.hpp"
+#include "actors/runtime/actor_state.hpp"
 #include "actors/telemetry/metrics.hpp"
 #include "storage/state_machine.hpp"
 
 namespace troupe::actors::raft {
 
-struct state_machine_needs {
+struct state_machine_settings {
   std::shared_ptr<storage::state_machine> machine;
   log_writer_actor log_writer;
   std::shared_ptr<const current_snapshot_rules> rules;
   std::shared_ptr<awaited_results> awaited;
-  leadership* shared = nullptr;            // outlives the actor
-  const key_watchers* watchers = nullptr;  // likewise; null: subscribers hear of every change
-  const key_watchers* catalog_followers = nullptr;  // readers with streams of its changes
-  std::function<void()> access_changed = {};        // policies, roles or tokens are others now
+  std::function<void()> access_changed = {};  // policies, roles or tokens are others now
   timeline_lines lines = timeline_lines();
   std::shared_ptr<state_checks> checks = std::make_shared<state_checks>();
   std::optional<space_keeper::dependencies> volume = {};  // unset: only entries are counted
-  metrics_registry* metrics = &process_metrics();
 };
 
-struct state_machine_state {
-  using pointer = installing_state_machine_actor::stateful_pointer<state_machine_state>;
+struct state_machine_state : actor_state<installing_state_machine_actor> {
+  using actor_state::actor_state;
+  ~state_machine_state() { settings_.checks->is_cancelled = true; }
 
-  explicit state_machine_state(pointer self) : self_(self) {}
-  ~state_machine_state() { needs_.checks->is_cancelled = true; }
-
-  installing_state_machine_actor::behavior_type start(state_machine_needs needs);
+  installing_state_machine_actor::behavior_type start(state_machine_settings settings);
 
   static inline const char* name = "state_machine";
 
@@ -78,15 +72,13 @@ struct state_machine_state {
   void take_snapshot(const m::TakeSnapshot& request = {}, snapshot_promise promise = {});
   void on_snapshot_failed(const caf::error& why);
   caf::result<m::SpaceReviewed> on_await_space(const m::AwaitSpace& request);
-  void on_tick();
   bool is_refusing() const;
   void review_space();
   void use_measurement();
   void reclaim_while_blocked();
   void reclaim(m::ReclaimSpace request);
 
-  pointer self_;
-  state_machine_needs needs_;
+  state_machine_settings settings_;
   snapshot_taker_actor snapshot_taker_;
   std::vector<subscriber> subscribers_;
   std::vector<m::LogEntry> entries_;  // of the batch under way
@@ -94,7 +86,7 @@ struct state_machine_state {
   std::optional<std::chrono::steady_clock::time_point> snapshot_begun_;  // the last one
   int jobs_ = 0;  // that the snapshot taker has not finished
   std::optional<space_keeper> space_;
-  next_tick<m::RaftTick> tick_;
+  timer tick_{*self_, [this] { review_space(); }};
   std::int64_t wanted_space_ = 0;  // by the log write that waits
   caf::typed_response_promise<m::SpaceReviewed> waiting_write_;
   bool state_replaced_ = false;  // by what makes the log long: a snapshot is due
@@ -104,9 +96,5 @@ struct state_machine_state {
 
 // Tells the leader's admission whether it must look for quotas.
 void publish_kv_quotas(const storage::state_machine& machine, state_space& space);
-
-// To be spawned on a thread of its own.
-installing_state_machine_actor::behavior_type state_machine(state_machine_state::pointer self,
-                                                            state_machine_needs needs);
 
 }  // namespace troupe::actors::raft
