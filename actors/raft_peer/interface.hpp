@@ -50,9 +50,7 @@ using raft_peer_actor = distant_raft_peer_actor::extend<
     // not hold.
     caf::replies_to<m::Propose>::with<m::CommandResult>,
     // From now on the sender is sent LeadershipChanged; the first one at once.
-    caf::reacts_to<m::SubscribeToLeadership>,
-    // INTERNAL: the core's next deadline has come.
-    caf::reacts_to<m::RaftTick>>;
+    caf::reacts_to<m::SubscribeToLeadership>>;
 
 // What whoever looks after the servers asks of the leader's raft_peer besides. One change at a
 // time: errc::unavailable while another one is under way, errc::not_leader with the leader's id, if

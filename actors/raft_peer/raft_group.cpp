@@ -15,7 +15,6 @@
 #include "actors/raft_peer/state_machine_actor.hpp"
 #include "actors/runtime/actor_state.hpp"
 #include "actors/runtime/outside.hpp"
-#include "actors/runtime/pooled_actor.hpp"
 #include "messages/error_reason.hpp"
 #include "messages/limits/freshness.hpp"
 #include "storage/data_dir/disk_reserve.hpp"
@@ -47,9 +46,9 @@ std::chrono::milliseconds age_at_start(const raft_storage& opened) {
 }
 
 // Applies what is known to be committed, and tells Raft where that leaves the state.
-messages::result<void> recover_state(raft_group_needs& needs) {
-  auto& machine = *needs.storage.machine;
-  const auto& log = needs.storage.log->view();
+messages::result<void> recover_state(raft_settings& settings) {
+  auto& machine = *settings.storage.machine;
+  const auto& log = settings.storage.log->view();
   const auto replay = [&] { return machine.replay(log, machine.planned_replay().committed); };
   auto replayed = replay();
   // These entries may have used the reserve before. Beyond it, an error is better than a hang.
@@ -60,12 +59,12 @@ messages::result<void> recover_state(raft_group_needs& needs) {
   if (!replayed)
     return with_detail(replayed.error(), "failed to apply the Raft log: " +
                                              storage::remedy_while_running(replayed.error()));
-  auto& options = needs.options;
+  auto& options = settings.options;
   options.applied_index = machine.applied().index;
-  options.had_other_voters = needs.identity.has_other_voters;
+  options.had_other_voters = settings.identity.has_other_voters;
   auto target = machine.planned_replay().target;
   // Agents accept any state of a new generation, and another survivor may have more.
-  if (needs.identity.recovery_index > options.applied_index.value)
+  if (settings.identity.recovery_index > options.applied_index.value)
     target = storage::plan_replay({}, machine.applied(), log).target;
   options.replay_target = {target.index, target.term};
   if (machine.configuration_index().value > 0) {
@@ -76,30 +75,31 @@ messages::result<void> recover_state(raft_group_needs& needs) {
 }
 
 // Listeners may open before the raft_peer first runs.
-void publish_opened_state(const raft_group_needs& needs, time_point current_at) {
-  auto& machine = *needs.storage.machine;
-  auto& shared = *needs.shared;
+void publish_opened_state(const raft_settings& settings, leadership& shared,
+                          time_point current_at) {
+  auto& machine = *settings.storage.machine;
   const auto applied = machine.applied().index;
   shared.applied(applied.value);
   shared.set_shown_index(machine.shown_index());
-  shared.cluster_id_is(machine.cluster_id() != 0 ? machine.cluster_id() : needs.identity.id);
-  shared.set_generation(needs.identity.generation);
+  shared.cluster_id_is(machine.cluster_id() != 0 ? machine.cluster_id() : settings.identity.id);
+  shared.set_generation(settings.identity.generation);
   shared.set_current_at(current_at);
-  shared.set_complete(applied.value > 0 && applied >= needs.options.replay_target.index &&
-                      !needs.options.served_newer_state &&
-                      !needs.storage.log->hard_state().refilling());
+  shared.set_complete(applied.value > 0 && applied >= settings.options.replay_target.index &&
+                      !settings.options.served_newer_state &&
+                      !settings.storage.log->hard_state().refilling());
   shared.set_facts(machine.facts());
   publish_kv_quotas(machine, shared.space());
   machine.observe_policy([&shared](std::uint64_t index) { shared.set_policy_index(index); });
 }
 
-std::optional<space_keeper::dependencies> volume_of(const raft_group_needs& needs) {
-  if (needs.data_dir.empty())
+std::optional<space_keeper::dependencies> volume_of(const raft_settings& settings,
+                                                    state_space& space) {
+  if (settings.data_dir.empty())
     return std::nullopt;
-  return space_keeper::dependencies{.directory = needs.data_dir,
-                                    .machine = needs.storage.machine,
-                                    .log = needs.storage.log->reader(),
-                                    .space = &needs.shared->space()};
+  return space_keeper::dependencies{.directory = settings.data_dir,
+                                    .machine = settings.storage.machine,
+                                    .log = settings.storage.log->reader(),
+                                    .space = &space};
 }
 
 }  // namespace
@@ -115,58 +115,55 @@ messages::result<raft_storage> open_raft_storage(const storage::data_directory& 
   return raft_storage{std::move(*log), std::move(*machine)};
 }
 
-messages::result<raft_group> spawn_raft_group(const node_context& node, raft_group_needs needs) {
-  if (auto valid = needs.options.validate(); !valid)
+messages::result<raft_group> start(const node_context& node, raft_settings settings) {
+  if (auto valid = settings.options.validate(); !valid)
     return valid.error();
-  if (auto recovered = recover_state(needs); !recovered)
+  if (auto recovered = recover_state(settings); !recovered)
     return recovered.error();
-  const auto current_at = elapsed_clock::now() - age_at_start(needs.storage);
-  publish_opened_state(needs, current_at);
+  const auto current_at = elapsed_clock::now() - age_at_start(settings.storage);
+  publish_opened_state(settings, *node.leads, current_at);
   raft_group group;
-  auto& system = *node.system;
-  auto& threads = *needs.threads;
+  auto& threads = *settings.threads;
   group.log_writer =
-      spawn_state_on<log_writer_state>(threads, node, needs.storage.log, needs.rules);
+      spawn_state_on<log_writer_state>(threads, node, settings.storage.log, settings.rules);
   const auto awaited = std::make_shared<awaited_results>();
   const auto checks = std::make_shared<state_checks>();
-  checks->server_id = needs.options.self.value;
-  checks->process = needs.random_seed;
-  checks->refetch = std::move(needs.refetch);
-  checks->committed_cluster_id = needs.storage.machine->cluster_id();
-  const state_machine_settings machine_settings{.machine = needs.storage.machine,
-                                                .log_writer = group.log_writer,
-                                                .rules = needs.rules,
-                                                .awaited = awaited,
-                                                .access_changed = needs.access_changed,
-                                                .lines = timeline_lines(told_before(needs.storage)),
-                                                .checks = checks,
-                                                .volume = volume_of(needs)};
+  checks->server_id = settings.options.self.value;
+  checks->process = node.random_seed();
+  checks->refetch = std::move(settings.refetch);
+  checks->committed_cluster_id = settings.storage.machine->cluster_id();
+  const state_machine_settings machine_settings{
+      .machine = settings.storage.machine,
+      .log_writer = group.log_writer,
+      .rules = settings.rules,
+      .awaited = awaited,
+      .access_changed = settings.access_changed,
+      .lines = timeline_lines(told_before(settings.storage)),
+      .checks = checks,
+      .volume = volume_of(settings, node.leads->space())};
   const auto machine_actor = spawn_state_on<state_machine_state>(threads, node, machine_settings);
   group.state_machine = machine_actor;
-  auto peer_needs = std::make_shared<raft_peer_needs>(raft_peer_needs{
-      .options = std::move(needs.options),
-      .log = needs.storage.log->reader(),
-      .machine = needs.storage.machine,
-      .random_seed = needs.random_seed,
+  raft_peer_settings peer{
+      .options = std::move(settings.options),
+      .log = settings.storage.log->reader(),
+      .machine = settings.storage.machine,
       .log_writer = group.log_writer,
       .state_machine = machine_actor,
       .awaited = awaited,
       .snapshot_mover = spawn_state<snapshot_mover_state, caf::detached>(
-          node, needs.storage.machine,
+          node, settings.storage.machine,
           [machine_actor] { caf::anon_send(machine_actor, m::TakeSnapshot{}); }),
-      .shared = needs.shared,
-      .send_to_server = std::move(needs.send_to_server),
-      .find_server = std::move(needs.find_server),
-      .hold_timeout = needs.hold_timeout,
-      .identity = needs.identity,
-      .save_identity = std::move(needs.save_identity),
+      .send_to_server = std::move(settings.send_to_server),
+      .identity = settings.identity,
+      .save_identity = std::move(settings.save_identity),
       .checks = checks,
       .current_at = current_at,
-      .completeness_changed = needs.access_changed,
-  });
-  group.peer = spawn_on<raft_servers_actor, raft_peer_state>(
-      system, threads,
-      [peer_needs = std::move(peer_needs)](auto* self) { return raft_peer(self, peer_needs); });
+      .completeness_changed = settings.access_changed,
+  };
+  group.peer = spawn_state_on<raft_peer_state>(threads, node, std::move(peer));
+  node.own(group.state_machine);
+  node.own(group.log_writer);
+  node.own(group.peer);
   return group;
 }
 

@@ -13,7 +13,6 @@
 #include "actors/raft_peer/interface.hpp"
 #include "actors/raft_peer/raft_options.hpp"
 #include "actors/raft_peer/snapshot_rules.hpp"
-#include "actors/rpc/hold_timeout.hpp"
 #include "actors/runtime/handoff_pool.hpp"
 #include "actors/runtime/node_context.hpp"
 #include "messages/limits.hpp"
@@ -42,22 +41,16 @@ struct raft_threads : handoff_pool {
   explicit raft_threads(caf::actor_system& system) : handoff_pool(system, 4) {}
 };
 
-struct raft_group_needs {
+struct raft_settings {
   handoff_pool* threads = nullptr;  // outlives the actors
   raft_storage storage;
   std::filesystem::path data_dir;  // empty: its volume is not watched
   // `configuration`: the servers of the first start; what the state recorded since takes its place.
   raft_options options;
-  std::uint64_t random_seed = 0;           // differs from server to server
-  leadership* shared = nullptr;            // outlives the actors
-  const key_watchers* watchers = nullptr;  // see state_machine_needs
-  const key_watchers* catalog_followers = nullptr;
-  std::function<void()> access_changed = {};             // likewise
-  std::function<void(m::RaftMessage&&)> send_to_server;  // this and the next: see raft_peer_needs
-  std::function<std::optional<distant_raft_peer_actor>(const std::string& id)> find_server = {};
-  nanoseconds hold_timeout = actors::hold_timeout();
+  std::function<void()> access_changed = {};             // policies, roles or tokens have changed
+  std::function<void(m::RaftMessage&&)> send_to_server;  // see raft_peer_settings
   std::shared_ptr<const current_snapshot_rules> rules = make_current();
-  storage::cluster_identity identity;  // this and the next: see raft_peer_needs
+  storage::cluster_identity identity;  // this and the next: see raft_peer_settings
   std::function<void(const storage::cluster_identity&)> save_identity;
   std::function<void(const std::string& reason)> refetch;  // see state_checks
 };
@@ -69,6 +62,6 @@ struct raft_group {
   state_machine_actor state_machine;
 };
 
-messages::result<raft_group> spawn_raft_group(const node_context& node, raft_group_needs needs);
+messages::result<raft_group> start(const node_context& node, raft_settings settings);
 
 }  // namespace troupe::actors::raft

@@ -14,7 +14,6 @@
 #include "actors/raft_peer/catch_up_log.hpp"
 #include "actors/raft_peer/space_core.hpp"
 #include "actors/runtime/fatal.hpp"
-#include "actors/runtime/next_tick.hpp"
 #include "actors/runtime/outside.hpp"
 #include "actors/telemetry/conditions.hpp"
 #include "actors/telemetry/log.hpp"
@@ -87,28 +86,30 @@ class quorum_loss_log {
 
 }  // namespace
 
-raft_servers_actor::behavior_type raft_peer(raft_peer_state::pointer self,
-                                            const std::shared_ptr<raft_peer_needs>& needs) {
-  return self->state.start(std::move(*needs));
-}
-
-raft_servers_actor::behavior_type raft_peer_state::start(raft_peer_needs&& needs) {
-  needs_.emplace(std::move(needs));
-  random_.emplace(needs_->random_seed);
-  applied_ = committed_ = needs_->options.applied_index;
-  core_.emplace(needs_->options, needs_->log.hard_state(), needs_->log, *random_, now());
-  age_ = state_age(needs_->current_at);
-  metrics_.emplace(*needs_->metrics);
-  replication_.emplace(*needs_->metrics);
+raft_servers_actor::behavior_type raft_peer_state::start(raft_peer_settings&& settings) {
+  settings_.emplace(std::move(settings));
+  random_.emplace(node_.random_seed());
+  applied_ = committed_ = settings_->options.applied_index;
+  core_.emplace(settings_->options, settings_->log.hard_state(), settings_->log, *random_, now());
+  age_ = state_age(settings_->current_at);
+  metrics_.emplace(*node_.metrics);
+  replication_.emplace(*node_.metrics);
   rejected_messages_ =
-      &needs_->metrics->counter({"raft.cluster.rejected"},
-                                "Raft messages from another cluster, or across a quorum recovery.");
-  self_->link_to(needs_->log_writer);
-  self_->link_to(needs_->state_machine);
-  self_->link_to(needs_->snapshot_mover);
+      &node_.metrics->counter({"raft.cluster.rejected"},
+                              "Raft messages from another cluster, or across a quorum recovery.");
+  self_->link_to(settings_->log_writer);
+  self_->link_to(settings_->state_machine);
+  self_->link_to(settings_->snapshot_mover);
   self_->set_down_handler([this](const caf::down_msg& down) {
     std::erase_if(subscribers_, [&](const caf::actor& one) { return one == down.source; });
   });
+  tick_ = [this, outage = std::make_shared<quorum_loss_log>(),
+           catch_up = std::make_shared<catch_up_log>()] {
+    on_tick();
+    outage->observe(*core_, settings_->options.self.value, now());
+    for (const auto& line : catch_up->observe(*core_, now()))
+      log::info("raft: {}", line);
+  };
   on_tick();
   return {
       // From the other servers.
@@ -118,14 +119,6 @@ raft_servers_actor::behavior_type raft_peer_state::start(raft_peer_needs&& needs
       [this](const m::ReadIndexQuery& query) { return on_read_index(query); },
       [this](const m::RaftStatusQuery&) { return on_status_query(); },
       [this](const m::SubscribeToLeadership&) { on_subscribe(); },
-      // From itself.
-      [this, outage = std::make_shared<quorum_loss_log>(),
-       catch_up = std::make_shared<catch_up_log>()](const m::RaftTick&) {
-        on_tick();
-        outage->observe(*core_, needs_->options.self.value, now());
-        for (const auto& line : catch_up->observe(*core_, now()))
-          log::info("raft: {}", line);
-      },
       // From whoever looks after the servers.
       [this](const m::PromiseBootstrap& request) { return on_promise(request); },
       [this](const m::BootstrapRaft& request) { return on_bootstrap(request); },
@@ -146,7 +139,7 @@ void raft_peer_state::on_raft_message(const m::RaftMessage& message) {
   tell_time();
   const auto at = now();
   replication_->observe(message, *core_, at);
-  core_->set_abstains(needs_->shared->abstains());
+  core_->set_abstains(node_.leads->abstains());
   core_->receive(message, at);
   note_sender_address(message);
   if (const auto& sent = message.append_entries();
@@ -158,7 +151,7 @@ void raft_peer_state::on_raft_message(const m::RaftMessage& message) {
     else if (!commit_term || commit_term->value == sent.term())
       age_.observe_message({sent.term()}, {sent.leader_commit()}, sent.sent_at_ns(), now());
     lag_.observe({sent.leader_commit()}, applied_, now());
-    needs_->shared->set_behind(lag_.is_behind());
+    node_.leads->set_behind(lag_.is_behind());
   }
   flush_soon();
 }
@@ -179,11 +172,11 @@ m::RaftStatus raft_peer_state::on_status_query() {
   *status.mutable_announced() = announced_;
   status.set_is_leader(known.role == role_name::leader);
   status.set_role(to_text(known.role));
-  status.set_stopping(needs_->shared->is_stopping());
+  status.set_stopping(node_.leads->is_stopping());
   status.set_term(known.term.value);
   status.set_commit_index(known.commit_index.value);
   // Who was just told that its command is applied finds it so.
-  status.set_applied_index(needs_->shared->applied_index());
+  status.set_applied_index(node_.leads->applied_index());
   status.set_last_log_index(known.last.index.value);
   status.set_last_log_term(known.last.term.value);
   // Not the lag, which passes autopilot's threshold under a load that is healthy.
@@ -214,6 +207,11 @@ void raft_peer_state::on_subscribe() {
 
 // -- from itself --------------------------------------------------------------------
 
+void raft_peer_state::on_timer() {
+  timer_due_ = time_point::max();
+  tick_();
+}
+
 void raft_peer_state::on_tick() {
   flush_queued_ = false;
   const auto at = now();
@@ -221,7 +219,7 @@ void raft_peer_state::on_tick() {
     timer_due_ = time_point::max();
   tell_time();
   const auto role = core_->status().role;
-  core_->set_abstains(needs_->shared->abstains());
+  core_->set_abstains(node_.leads->abstains());
   core_->tick(at);
   measure_timeout(role);
   measure_contact(at);
@@ -232,14 +230,14 @@ void raft_peer_state::on_tick() {
 
 // Before whatever may write an entry.
 void raft_peer_state::tell_time() {
-  core_->set_wall_clock(unix_now_ns() / 1'000'000);
+  core_->set_wall_clock(node_.unix_now_ns() / 1'000'000);
 }
 
 // What already waits in the mailbox is taken before the outputs: so they come in batches.
 void raft_peer_state::flush_soon() {
   if (std::exchange(flush_queued_, true))
     return;
-  self_->send(self_, m::RaftTick{});
+  self_->post([this] { tick_(); });
 }
 
 // -- carrying out -------------------------------------------------------------------------
@@ -288,7 +286,7 @@ void raft_peer_state::write(raft_output&& output) {
   std::int64_t space = 0;
   for (const auto& entry : output.appended)
     space += space_per_logged_byte * std::ssize(entry.data());
-  if (space == 0 || needs_->shared->space().credit.fetch_sub(space) >= space)
+  if (space == 0 || node_.leads->space().credit.fetch_sub(space) >= space)
     append(std::move(output));
   else
     append_once_it_fits(std::make_shared<raft_output>(std::move(output)), space);
@@ -300,11 +298,11 @@ void raft_peer_state::append_once_it_fits(const std::shared_ptr<raft_output>& ou
                                           std::int64_t space) {
   m::AwaitSpace request;
   request.set_bytes(static_cast<std::uint64_t>(space));
-  self_->request(needs_->state_machine, caf::infinite, std::move(request))
+  self_->request(settings_->state_machine, caf::infinite, std::move(request))
       .then(
           [this, output, space](const m::SpaceReviewed&) {
             // Entries can be reclaimed only once they are applied.
-            if (needs_->shared->space().credit.fetch_sub(space) < space && applying_)
+            if (node_.leads->space().credit.fetch_sub(space) < space && applying_)
               append_once_it_fits(output, space);
             else
               append(std::move(*output));
@@ -321,7 +319,7 @@ void raft_peer_state::append(raft_output&& output) {
   for (auto& entry : output.appended)
     *write.add_entries() = std::move(entry);
   const int entries = write.entries_size();
-  self_->request(needs_->log_writer, caf::infinite, std::move(write))
+  self_->request(settings_->log_writer, caf::infinite, std::move(write))
       .then(
           [this, number = output.number, messages = std::move(output.messages_once_durable),
            entries](const m::LogPersisted&) {
@@ -369,7 +367,7 @@ void raft_peer_state::apply_next() {
   leave_writers(batch);
   metrics_->apply_batch_entries.add(batch.entries_size());
   metrics_->last_batch_entries.set(batch.entries_size());
-  self_->request(needs_->state_machine, caf::infinite, std::move(batch))
+  self_->request(settings_->state_machine, caf::infinite, std::move(batch))
       .then(
           [this](const m::Applied& applied) {
             metrics_->apply_batch_time.add(now() - applying_since_);
@@ -396,8 +394,8 @@ void raft_peer_state::publish_lease() {
   const bool leads = core_->status().role == role_name::leader;
   const bool state_is_whole = leads && applied_ >= core_->own_term_index();
   if (core_->configuration().servers_size() > 1)  // else nobody is told
-    needs_->shared->announces(core_->status().commit_index.value);
-  needs_->shared->grant_lease(state_is_whole ? core_->lease_until() : time_point::min());
+    node_.leads->announces(core_->status().commit_index.value);
+  node_.leads->grant_lease(state_is_whole ? core_->lease_until() : time_point::min());
 }
 
 void raft_peer_state::publish() {
@@ -418,9 +416,9 @@ void raft_peer_state::publish() {
     announced_.Clear();
   lag_ = {};
   is_leader_unreachable_ = false;
-  needs_->shared->set_behind(false);
-  needs_->shared->leads(leads);
-  needs_->shared->leader_is(status.leader ? status.leader->value : std::string());
+  node_.leads->set_behind(false);
+  node_.leads->leads(leads);
+  node_.leads->leader_is(status.leader ? status.leader->value : std::string());
   if (status.leader)
     retry_forwarded_reads(status.leader->value);
   measure_role(status);
@@ -439,11 +437,12 @@ void raft_peer_state::measure_commits(messages::log_index from, messages::log_in
 }
 
 void raft_peer_state::raise_slow_disk(nanoseconds wait) {
-  raise_condition({.kind = "slow_disk",
-                   .title = "The disk of server {node} is slow",
-                   .cause = wait > std::chrono::seconds{1} ? "A write has taken more than 1 s"
-                                                           : "Writes take more than 250 ms"},
-                  std::chrono::seconds{10});
+  node_.conditions->raise(
+      {.kind = "slow_disk",
+       .title = "The disk of server {node} is slow",
+       .cause = wait > std::chrono::seconds{1} ? "A write has taken more than 1 s"
+                                               : "Writes take more than 250 ms"},
+      std::chrono::seconds{10});
 }
 
 void raft_peer_state::measure_write(int entries, nanoseconds time) {
@@ -476,7 +475,7 @@ void raft_peer_state::measure_role(const raft_status& status) {
 void raft_peer_state::measure_contact(time_point at) {
   if (at < contact_due_)
     return;
-  contact_due_ = at + needs_->options.election_timeout_min / 2;
+  contact_due_ = at + settings_->options.election_timeout_min / 2;
   for (const auto silence : core_->voters_silences(at))
     metrics_->follower_silence.add(silence);
   update_gauges();
@@ -503,7 +502,7 @@ void raft_peer_state::update_gauges() {
   }
   if (published_.role != role_name::leader || oldest_written_at_ms_ == 0)
     return metrics_->oldest_entry_age.set_unknown();
-  const auto age_ms = (unix_now_ns() / 1'000'000) - oldest_written_at_ms_;
+  const auto age_ms = (node_.unix_now_ns() / 1'000'000) - oldest_written_at_ms_;
   metrics_->oldest_entry_age.set(std::max(0.0, static_cast<double>(age_ms)));
 }
 
@@ -548,7 +547,7 @@ time_point raft_peer_state::now() const {
   return elapsed_clock::now();
 }
 
-// A timer that was set cannot be taken back: one that is early enough is left to ring.
+// Deadlines are by the clock that counts a suspend too. A timer that is early enough stays.
 void raft_peer_state::arm_timer() {
   auto due = core_->next_deadline();
   if (!held_proposals_.empty())
@@ -562,7 +561,7 @@ void raft_peer_state::arm_timer() {
   if (due >= timer_due_ || due == time_point::max())
     return;
   timer_due_ = due;
-  self_->delayed_send(self_, delay_until(due, now()), m::RaftTick{});
+  timer_.fire_at(self_->now() + delay_until(due, now()));
 }
 
 }  // namespace troupe::actors::raft

@@ -26,44 +26,36 @@
 #include "actors/raft_peer/snapshot_mover_actor.hpp"
 #include "actors/raft_peer/state_age.hpp"
 #include "actors/raft_peer/state_checks.hpp"
-#include "actors/rpc/hold_timeout.hpp"
+#include "actors/runtime/actor_state.hpp"
 #include "messages/limits.hpp"
 #include "storage/data_dir/cluster_identity.hpp"
 #include "storage/log/raft_log.hpp"
 
 namespace troupe::actors::raft {
 
-struct raft_peer_needs {
+struct raft_peer_settings {
   raft_options options;
   storage::raft_log_reader log;
   std::shared_ptr<const storage::state_machine> machine;  // only its state is read
-  std::uint64_t random_seed = 0;
   log_writer_actor log_writer;
   installing_state_machine_actor state_machine;
   std::shared_ptr<awaited_results> awaited;  // the state machine's too
   snapshot_mover_actor snapshot_mover;
-  leadership* shared = nullptr;  // outlives the actor
   // Brings a message to the server it is for, or drops it. Called on this actor's thread; must not
   // wait.
   std::function<void(m::RaftMessage&&)> send_to_server;
-  // The raft_peer of another server, for what only the leader knows; null: there are no others.
-  std::function<std::optional<distant_raft_peer_actor>(const std::string& id)> find_server = {};
-  nanoseconds hold_timeout = actors::hold_timeout();
   storage::cluster_identity identity;  // with a new ID if this server bootstraps alone
   // Durably, or it ends the process. Rare, so it may wait for the disk. Null: it is not kept.
   std::function<void(const storage::cluster_identity&)> save_identity;
   std::shared_ptr<state_checks> checks;
   time_point current_at;  // of the state at the start
   std::function<void()> completeness_changed = {};
-  metrics_registry* metrics = &process_metrics();
 };
 
-struct raft_peer_state {
-  using pointer = raft_servers_actor::stateful_pointer<raft_peer_state>;
+struct raft_peer_state : actor_state<raft_servers_actor> {
+  using actor_state::actor_state;
 
-  explicit raft_peer_state(pointer self) : self_(self) {}
-
-  raft_servers_actor::behavior_type start(raft_peer_needs&& needs);
+  raft_servers_actor::behavior_type start(raft_peer_settings&& settings);
   void set_busy(bool is_busy) { metrics_->peer_saturation.set_busy(is_busy); }
 
   static inline const char* name = "raft_peer";
@@ -125,6 +117,7 @@ struct raft_peer_state {
   void on_raft_message(const m::RaftMessage& message);
   m::RaftStatus on_status_query();
   void on_subscribe();
+  void on_timer();
   void on_tick();
 
   // -- raft_peer_actor_servers.cpp: servers come and go, snapshots -----------
@@ -190,15 +183,14 @@ struct raft_peer_state {
   void measure_role(const raft_status& status);
   void measure_contact(time_point at);
   void measure_storage();
-  static void raise_slow_disk(nanoseconds wait);
+  void raise_slow_disk(nanoseconds wait);
   void measure_timeout(role_name before_tick);
   void update_gauges();
   void tell_subscribers(const raft_status& status);
   void arm_timer();
   time_point now() const;
 
-  pointer self_;
-  std::optional<raft_peer_needs> needs_;
+  std::optional<raft_peer_settings> settings_;
   std::optional<prng> random_;
   std::optional<raft_core> core_;
   std::optional<raft_metrics> metrics_;
@@ -247,12 +239,10 @@ struct raft_peer_state {
   bool is_sole_and_current_ = false;  // the only voter, with nothing to apply
   raft_status published_;
   bool flush_queued_ = false;
+  std::function<void()> tick_;  // on_tick(), and the logs that follow it
   time_point timer_due_ = time_point::max();
+  timer timer_{*self_, [this] { on_timer(); }};
   time_point contact_due_{};  // when it is measured next
 };
-
-// To be spawned on the raft_threads.
-raft_servers_actor::behavior_type raft_peer(raft_peer_state::pointer self,
-                                            const std::shared_ptr<raft_peer_needs>& needs);
 
 }  // namespace troupe::actors::raft

@@ -21,8 +21,8 @@
 namespace troupe::actors::raft {
 
 bool raft_peer_state::is_admitted(const m::RaftMessage& message) {
-  auto& identity = needs_->identity;
-  if (message.to() != needs_->options.self.value)
+  auto& identity = settings_->identity;
+  if (message.to() != settings_->options.self.value)
     return true;  // the core counts and ignores it
   const m::history_id own{identity.id, identity.generation};
   const m::history_id theirs{message.cluster_id(), message.generation()};
@@ -52,8 +52,8 @@ bool raft_peer_state::is_admitted(const m::RaftMessage& message) {
     return true;
   const std::string why = "the leader's log contradicts entries that this server has applied";
   // The only voter has the only copy, whatever another server claims.
-  if (identity.has_other_voters && needs_->checks->refetch)
-    needs_->checks->refetch(why);
+  if (identity.has_other_voters && settings_->checks->refetch)
+    settings_->checks->refetch(why);
   else
     reject(message, why);
   return false;
@@ -63,7 +63,7 @@ void raft_peer_state::reject(const m::RaftMessage& message, const std::string& w
   constexpr auto log_interval = std::chrono::minutes{1};
   constexpr std::size_t senders_max = 64;
   rejected_messages_->add();
-  raise_condition(
+  node_.conditions->raise(
       {.kind = "raft_rejected",
        .title = "Server {node} rejects Raft messages",
        .cause = "From server " + message.from() + ": " + why,
@@ -80,14 +80,14 @@ void raft_peer_state::reject(const m::RaftMessage& message, const std::string& w
 }
 
 void raft_peer_state::send(m::RaftMessage&& message) {
-  message.set_cluster_id(needs_->identity.id);
-  message.set_generation(needs_->identity.generation);
+  message.set_cluster_id(settings_->identity.id);
+  message.set_generation(settings_->identity.generation);
   if (message.has_append_entries() || message.has_install_snapshot() ||
       message.has_request_vote()) {
-    if (const auto* own = core_->find_server(needs_->options.self.value))
+    if (const auto* own = core_->find_server(settings_->options.self.value))
       message.set_sender_address(own->address());
   }
-  needs_->send_to_server(std::move(message));
+  settings_->send_to_server(std::move(message));
 }
 
 // A sender takes the address from its own log, so it counts only if that log is the newer one.
@@ -107,65 +107,66 @@ void raft_peer_state::note_sender_address(const m::RaftMessage& message) {
 
 // Ahead of every other command, so that no copy of a log with a write can get another ID.
 void raft_peer_state::propose_cluster_id() {
-  if (needs_->checks->committed_cluster_id != 0 || cluster_id_proposed_in_ == core_->status().term)
+  if (settings_->checks->committed_cluster_id != 0 ||
+      cluster_id_proposed_in_ == core_->status().term)
     return;
   m::Command command;
   auto& set = *command.mutable_cluster_id();
   if (!core_->all_servers_support(storage::needed_vocabulary(command), now()))
     return;
-  set.set_id(needs_->identity.id != 0 ? needs_->identity.id : (*random_)() | 1U);
+  set.set_id(settings_->identity.id != 0 ? settings_->identity.id : (*random_)() | 1U);
   tell_time();
   if (auto data = storage::to_log(command); data && core_->propose(*std::move(data)))
     cluster_id_proposed_in_ = core_->status().term;
 }
 
 void raft_peer_state::update_identity() {
-  auto& identity = needs_->identity;
-  if (const auto committed = needs_->checks->committed_cluster_id.load(); committed != 0)
+  auto& identity = settings_->identity;
+  if (const auto committed = settings_->checks->committed_cluster_id.load(); committed != 0)
     identity.id = committed;
-  needs_->shared->cluster_id_is(identity.id);
-  needs_->shared->set_generation(identity.generation);
+  node_.leads->cluster_id_is(identity.id);
+  node_.leads->set_generation(identity.generation);
   // Until something is committed, a crash must leave a server that can still bootstrap. The
   // configurations that a server replays while it is refilled are out of date.
   const auto& servers = core_->configuration().servers();
   if (committed_.value == 0 || servers.empty())
     return;
   const auto is_other_voter = [this](const m::RaftServer& one) {
-    return !one.non_voter() && one.id() != needs_->options.self.value;
+    return !one.non_voter() && one.id() != settings_->options.self.value;
   };
   identity.has_other_voters = core_->is_refilling() || std::ranges::any_of(servers, is_other_voter);
   save_identity();
 }
 
 void raft_peer_state::save_identity() {
-  if (saved_identity_ == needs_->identity)
+  if (saved_identity_ == settings_->identity)
     return;
-  if (needs_->save_identity)
-    needs_->save_identity(needs_->identity);
-  saved_identity_ = needs_->identity;
+  if (settings_->save_identity)
+    settings_->save_identity(settings_->identity);
+  saved_identity_ = settings_->identity;
 }
 
 void raft_peer_state::describe_cluster(m::RaftStatus& status) const {
   status.set_feature_level(m::log_vocabulary);
   status.set_version(std::string(m::troupe_version));
-  status.set_process(needs_->checks->process);
+  status.set_process(settings_->checks->process);
   status.set_refilling(core_->is_refilling());
-  status.set_cluster_id(needs_->identity.id);
-  status.set_generation(needs_->identity.generation);
-  status.set_recovery_index(needs_->identity.recovery_index);
-  status.set_cluster_id_committed(needs_->checks->committed_cluster_id != 0);
-  const auto& space = needs_->shared->space();
+  status.set_cluster_id(settings_->identity.id);
+  status.set_generation(settings_->identity.generation);
+  status.set_recovery_index(settings_->identity.recovery_index);
+  status.set_cluster_id_committed(settings_->checks->committed_cluster_id != 0);
+  const auto& space = node_.leads->space();
   status.set_low_on_space(is_low_on_space(space));
   status.set_state_bytes(space.state_bytes);
   if (const auto limit = space.volume_limit.load(); limit != state_space::unlimited)
     status.set_state_limit_bytes(limit);
-  describe_state(*needs_->shared, *status.mutable_state());
-  if (const auto hash = needs_->checks->hash.load())
+  describe_state(*node_.leads, *status.mutable_state());
+  if (const auto hash = settings_->checks->hash.load())
     *status.mutable_state_hash() = *hash;
 }
 
 void raft_peer_state::publish_freshness() {
-  auto& shared = *needs_->shared;
+  auto& shared = *node_.leads;
   if (std::exchange(is_sole_and_current_, false))
     age_.observe(applied_, now());
   if (const auto status = core_->status(); status.role == role_name::leader) {
@@ -182,8 +183,8 @@ void raft_peer_state::publish_freshness() {
   if (is_complete == shared.is_complete())
     return;
   shared.set_complete(is_complete);
-  if (needs_->completeness_changed)
-    needs_->completeness_changed();
+  if (settings_->completeness_changed)
+    settings_->completeness_changed();
 }
 
 void raft_peer_state::answer_locally(read wanted) {

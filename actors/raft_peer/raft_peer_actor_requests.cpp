@@ -70,9 +70,9 @@ caf::result<m::CommandResult> raft_peer_state::on_propose(const m::Propose& requ
     return to_caf(overloaded());
   }
   // A proposal that waits for an election is judged too, since this server may win it.
-  if (const auto leader = core_->status().leader; !leader || leader == needs_->options.self) {
-    if (const auto admitted = admit_write(request, proposed_bytes_ - oldest,
-                                          needs_->shared->space(), needs_->machine->state());
+  if (const auto leader = core_->status().leader; !leader || leader == settings_->options.self) {
+    if (const auto admitted = admit_write(request, proposed_bytes_ - oldest, node_.leads->space(),
+                                          settings_->machine->state());
         !admitted &&
         !(core_->is_handing_over() && admitted.error().reason == m::error_reason::disk_full))
       return to_caf(admitted.error());
@@ -83,7 +83,7 @@ caf::result<m::CommandResult> raft_peer_state::on_propose(const m::Propose& requ
   if (request.has_author() && core_->configuration().feature_level() >= m::kv_history_feature_level)
     storage::add_author(*data, request.author());
   auto promise = self_->make_response_promise<m::CommandResult>();
-  const auto hold = std::min<std::chrono::nanoseconds>(needs_->hold_timeout,
+  const auto hold = std::min<std::chrono::nanoseconds>(node_.hold_timeout,
                                                        patience_passed_on(patience_of(request)));
   tell_time();
   const auto offset = std::exchange(proposed_bytes_, proposed_bytes_ + data->size());
@@ -100,7 +100,7 @@ caf::result<m::ReadIndexReply> raft_peer_state::on_read_index(const m::ReadIndex
     return to_caf(overloaded());
   }
   auto promise = self_->make_response_promise<m::ReadIndexReply>();
-  read wanted{query.always_confirm(), promise, now() + needs_->hold_timeout, query.forwarded()};
+  read wanted{query.always_confirm(), promise, now() + node_.hold_timeout, query.forwarded()};
   wanted.leadership_only = query.leadership_only();
   if (query.local())
     answer_locally(std::move(wanted));
@@ -166,7 +166,7 @@ void raft_peer_state::ask_leader(const std::string& leader, read wanted) {
     held_reads_.push_back(std::move(refused));
     arm_timer();
   };
-  const auto peer = needs_->find_server ? needs_->find_server(leader) : std::nullopt;
+  const auto peer = node_.find_server ? node_.find_server(leader) : std::nullopt;
   if (!peer)
     return again(std::move(wanted));
   m::ReadIndexQuery query;
@@ -197,7 +197,7 @@ void raft_peer_state::ask_leader(const std::string& leader, read wanted) {
 // A follower that hears its leader but cannot reach it can confirm no read. Until a probe succeeds
 // it lets its state count as outdated, so that requests move.
 void raft_peer_state::probe_leader(const std::string& leader) {
-  const auto peer = needs_->find_server(leader);
+  const auto peer = node_.find_server(leader);
   if (!peer || std::exchange(is_probing_leader_, true))
     return;
   self_->request(*peer, caf::infinite, as_this_node<m::RaftStatusQuery>())
@@ -270,8 +270,8 @@ void raft_peer_state::leave_writers(const m::ApplyEntries& batch) {
     auto proposal = std::move(proposals_.front());
     proposals_.pop_front();
     if (proposal.position.term.value == entry.term())
-      needs_->awaited->push_back({static_cast<std::size_t>(place), std::move(proposal.promise),
-                                  proposal.measure, proposal.since});
+      settings_->awaited->push_back({static_cast<std::size_t>(place), std::move(proposal.promise),
+                                     proposal.measure, proposal.since});
     else  // another leader's entry took its place
       refuse(proposal.promise, leadership_lost());
   }
@@ -300,7 +300,7 @@ void raft_peer_state::answer_reads(raft_output& output) {
 
 void raft_peer_state::answer_applied_reads() {
   while (!ready_reads_.empty() && ready_reads_.begin()->first <= applied_) {
-    if (!needs_->shared->is_complete()) {  // the reader is about to look its token up
+    if (!node_.leads->is_complete()) {  // the reader is about to look its token up
       core_->on_read_confirmed(ready_reads_.begin()->first);
       update_identity();
       publish_freshness();

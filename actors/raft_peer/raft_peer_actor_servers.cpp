@@ -25,7 +25,7 @@ using messages::server_id;
 caf::result<m::BootstrapPromise> raft_peer_state::on_promise(const m::PromiseBootstrap& request) {
   m::BootstrapPromise answer;
   // A cluster bootstraps once: a member that has lost its log takes part in no other.
-  const bool is_member = needs_->identity.id != 0 || core_->is_refilling();
+  const bool is_member = settings_->identity.id != 0 || core_->is_refilling();
   answer.set_has_log(core_->status().last.index.value > 0 || is_member);
   if (!core_->is_free() || is_member) {
     *answer.mutable_configuration() = core_->configuration();
@@ -191,7 +191,7 @@ void raft_peer_state::read_piece(wanted_piece wanted) {
   m::ReadSnapshotPiece request;
   request.set_server(wanted.message.to());
   request.set_offset(wanted.offset);
-  self_->request(needs_->snapshot_mover, caf::infinite, std::move(request))
+  self_->request(settings_->snapshot_mover, caf::infinite, std::move(request))
       .then(
           [this, message = std::move(wanted.message)](m::SnapshotPiece& piece) mutable {
             auto& body = *message.mutable_install_snapshot();
@@ -213,7 +213,7 @@ void raft_peer_state::store_piece(received_piece piece) {
   request.set_offset(piece.offset);
   request.set_data(std::move(piece.data));
   request.set_is_last(piece.is_last);
-  self_->request(needs_->snapshot_mover, caf::infinite, std::move(request))
+  self_->request(settings_->snapshot_mover, caf::infinite, std::move(request))
       .then([this, reception = piece.reception, is_last = piece.is_last, snapshot = piece.snapshot](
                 const m::SnapshotPieceStored&) { on_piece_stored(reception, is_last, snapshot); },
             [this, reception = piece.reception](const caf::error&) { on_piece_failed(reception); });
@@ -237,10 +237,10 @@ void raft_peer_state::install_when_quiet() {
   m::InstallReceived request;
   request.set_index(what.snapshot.index.value);
   request.set_term(what.snapshot.term.value);
-  self_->request(needs_->state_machine, caf::infinite, std::move(request))
+  self_->request(settings_->state_machine, caf::infinite, std::move(request))
       .then(
           [this, began = now()](const m::SnapshotInstalled& installed) {
-            record_restore(*needs_->metrics, now() - began);
+            record_restore(*node_.metrics, now() - began);
             metrics_->install_time.add(now() - reception_began_);
             on_installed(installed);
           },
@@ -253,7 +253,7 @@ void raft_peer_state::on_installed(const m::SnapshotInstalled& installed) {
                                {installed.configuration_index()});
   applied_ = committed_ = snapshot.index;
   fail_proposals_after({});  // their entries are never applied here
-  needs_->shared->applied(applied_.value);
+  node_.leads->applied(applied_.value);
   answer_applied_reads();
   carry_out();
 }

@@ -113,7 +113,7 @@ struct node_data {
   messages::result<void> open_state(const node_security& security);
   messages::result<void> refuse_copy(const storage::server_storage& server,
                                      const node_security& security);
-  void give_cluster(actors::raft::raft_group_needs& needs) const;
+  void give_cluster(actors::raft::raft_settings& needs) const;
   // Restarts without the data, as a server of `successor` or else of the same history.
   void refetch(const std::string& reason, std::optional<messages::history_id> successor) const;
   // Restarts a -dev server as a new one that joins `address`. It keeps its ID and its services.

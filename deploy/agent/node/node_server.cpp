@@ -97,33 +97,26 @@ void server_actors::apply(const agent_config& wanted) const {
 }
 
 result<void> server_actors::start_raft() {
-  actors::raft::raft_group_needs needs;
+  actors::raft::raft_settings needs;
   needs.storage = data.storage;
   needs.data_dir = data.directory->path();
   needs.options = raft_options_of(config, data.id);
   data.give_cluster(needs);
   needs.options.served_newer_state = has_served_newer_state(data.directory->path());
-  needs.random_seed = actors::random_seed();
-  needs.shared = &view.leads;
-  needs.watchers = &watchers;
-  needs.catalog_followers = &catalog_followers;
+
   if (security.state_access)
     needs.access_changed = [known = security.state_access] { known->changed(); };
   needs.send_to_server = actors::link::raft_sender(view.servers);
-  needs.find_server = view.raft_peer_finder();
   apply(config);
   needs.rules = snapshots;
   raft_threads = std::make_unique<actors::raft::raft_threads>(*host.system);
   needs.threads = raft_threads.get();
-  auto group = actors::raft::spawn_raft_group(host.context, std::move(needs));
+  auto group = actors::raft::start(host.context, std::move(needs));
   if (!group)
     return group.error();
   raft = std::move(*group);
   host.context.raft_peer = raft.peer;
   host.context.state_machine = raft.state_machine;
-  host.own(raft.state_machine);
-  host.own(raft.log_writer);
-  host.own(raft.peer);
   actors::session::start(host.context, {config.session_ttl_min, raft_threads.get()});
   actors::expiry::start(host.context);
   return {};

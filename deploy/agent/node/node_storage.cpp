@@ -148,7 +148,7 @@ result<void> node_data::open_state(const node_security& security) {
   return {};
 }
 
-void node_data::give_cluster(actors::raft::raft_group_needs& needs) const {
+void node_data::give_cluster(actors::raft::raft_settings& needs) const {
   needs.identity = cluster;
   // With an ID from its first message on, no server of another cluster mistakes it for a peer.
   if (is_new_server && config.bootstrap && !defers_bootstrap())

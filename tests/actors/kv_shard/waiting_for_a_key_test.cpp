@@ -33,7 +33,7 @@ class waiting_for_a_key : public testing::Test {
     data_.emplace(std::move(*opened));
     auto disk = raft::open_raft_storage(*data_, {.map_bytes = 1 << 28});
     EXPECT_TRUE(disk);
-    raft::raft_group_needs needs;
+    raft::raft_settings needs;
     needs.threads = &*threads_;
     needs.storage = *disk;
     needs.options.self = {"s1"};
@@ -44,7 +44,7 @@ class waiting_for_a_key : public testing::Test {
     needs.shared = &leads_;
     needs.watchers = &watchers_;
     needs.send_to_server = [](m::RaftMessage&&) {};
-    group_ = *raft::spawn_raft_group(*system_, std::move(needs));
+    group_ = *raft::start(*system_, std::move(needs));
     home_->start();
     shard_ = spawn_kv_shard(*system_, *home_,
                             {.state = &disk->machine->state(),

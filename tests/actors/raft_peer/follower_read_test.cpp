@@ -41,7 +41,8 @@ class follower_read : public testing::Test {
         return reply;
       });
     });
-    raft_group_needs needs;
+    node_context node{&*system_};
+    raft_settings needs;
     needs.threads = &*threads_;
     needs.storage = std::move(*disk);
     needs.options.self = {"s1"};
@@ -49,13 +50,13 @@ class follower_read : public testing::Test {
       needs.options.configuration.add_servers()->set_id(id);
     needs.options.election_timeout_min = 60s;  // it follows, however long the test takes
     needs.options.election_timeout_max = 61s;
-    needs.shared = &leads;
-    needs.hold_timeout = 300ms;
+    node.leads = &leads;
+    node.hold_timeout = 300ms;
     needs.send_to_server = [](m::RaftMessage&&) {};
-    needs.find_server = [this](const std::string&) {
+    node.find_server = [this](const std::string&) {
       return std::optional<distant_raft_peer_actor>(leader_);
     };
-    group_ = *spawn_raft_group(*system_, std::move(needs));
+    group_ = *raft::start(node, std::move(needs));
   }
   ~follower_read() override {
     caf::anon_send_exit(group_.peer, caf::exit_reason::user_shutdown);

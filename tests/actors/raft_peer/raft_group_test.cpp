@@ -73,7 +73,8 @@ class server {
     shared_ = std::make_unique<leadership>();
     system_ = std::make_unique<caf::actor_system>(config_);
     threads_ = std::make_unique<raft_threads>(*system_);
-    raft_group_needs needs;
+    node_context node{&*system_};
+    raft_settings needs;
     needs.threads = threads_.get();
     needs.storage = *disk;
     needs.options.self = {"s1"};
@@ -81,14 +82,14 @@ class server {
     needs.options.heartbeat_interval = 20ms;
     needs.options.election_timeout_min = 100ms;
     needs.options.election_timeout_max = 200ms;
-    needs.shared = shared_.get();
-    needs.watchers = &watchers;
+    node.leads = shared_.get();
+    node.watchers = &watchers;
     needs.send_to_server = [](m::RaftMessage&&) {};
     needs.rules = make_current({.threshold_entries = snapshot_threshold_,
                                 .interval_min = 0ns,
                                 .trailing_entries = 10'240});
-    needs.hold_timeout = hold_timeout_;
-    auto spawned = spawn_raft_group(*system_, std::move(needs));
+    node.hold_timeout = hold_timeout_;
+    auto spawned = raft::start(node, std::move(needs));
     ASSERT_TRUE(spawned) << spawned.error().detail;
     group_ = *spawned;
   }

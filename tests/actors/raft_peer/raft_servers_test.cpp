@@ -91,19 +91,20 @@ class server {
     shared_ = std::make_unique<leadership>();
     system_ = std::make_unique<caf::actor_system>(config_);
     threads_ = std::make_unique<raft_threads>(*system_);
-    raft_group_needs needs;
+    node_context node{&*system_};
+    raft_settings needs;
     needs.threads = threads_.get();
     needs.storage = *disk;
     needs.options.self = {id_};
     needs.options.heartbeat_interval = 50ms;
     needs.options.election_timeout_min = 500ms;  // other tests share the machine
     needs.options.election_timeout_max = 1000ms;
-    needs.random_seed = std::hash<std::string>{}(id_);
-    needs.shared = shared_.get();
+    node.random_seed = [this] { return std::hash<std::string>{}(id_); };
+    node.leads = shared_.get();
     needs.send_to_server = [this](m::RaftMessage&& message) { network_.send(std::move(message)); };
     needs.rules =
         make_current({.threshold_entries = 100, .interval_min = 0ns, .trailing_entries = 10});
-    auto spawned = spawn_raft_group(*system_, std::move(needs));
+    auto spawned = raft::start(node, std::move(needs));
     ASSERT_TRUE(spawned) << spawned.error().detail;
     group_ = *spawned;
     network_.join(id_, group_.peer);

@@ -96,7 +96,7 @@ void agent::start_raft() {
   node_.leads = &leads;
   node_.watchers = &watchers_;
   node_.catalog_followers = &catalog_followers_;
-  actors::raft::raft_group_needs needs;
+  actors::raft::raft_settings needs;
   needs.threads = &running;
   needs.storage = storage_;
   needs.options.self = {name_of(at_)};
@@ -107,16 +107,10 @@ void agent::start_raft() {
   needs.options.heartbeat_interval = 50ms;
   needs.options.election_timeout_min = 500ms;
   needs.options.election_timeout_max = 1s;
-  needs.random_seed = actors::random_seed();
-  needs.shared = &leads;
-  needs.watchers = &watchers_;
-  needs.catalog_followers = &catalog_followers_;
+
   needs.access_changed = [access] { access->changed(); };
   needs.send_to_server = actors::link::raft_sender(links_);
-  needs.find_server = [this](const std::string& id) {
-    const auto found = links_->find({id});
-    return found ? std::optional(found->raft_peer) : std::nullopt;
-  };
+
   needs.identity = opened.identity;
   if (opened.is_new)
     needs.identity.id = at_ == remote ? 2 : 1;
@@ -125,7 +119,7 @@ void agent::start_raft() {
       world_.fail("the cluster ID was not saved");
   };
   needs.refetch = [this](const std::string& why) { world_.fail("a server refetches: " + why); };
-  raft_ = checked(world_, actors::raft::spawn_raft_group(node_, std::move(needs)));
+  raft_ = checked(world_, actors::raft::start(node_, std::move(needs)));
   node_.raft_peer = raft_.peer;
   node_.state_machine = raft_.state_machine;
 }
