@@ -50,13 +50,13 @@ bool reports_outages(const pending_query& query) {
 
 }  // namespace
 
-query_loop::query_loop(duties& host, io_thread& home, const loop_options& given)
+query_loop::query_loop(duties& host, actor_services& actor, const loop_options& given)
     : host_(host),
       state_(*given.state),
       leads_(*given.leads),
       watchers_(given.watchers),
       jitter_(static_cast<std::minstd_rand::result_type>(given.jitter_seed)),
-      timer_(home, [this] { on_timer(); }),
+      timer_(actor, [this] { on_timer(); }),
       watches_(limits::waiting_queries_max),
       rules_(given.rules),
       gate_(limits::waiting_queries_max) {}
@@ -221,7 +221,6 @@ void query_loop::read_index_refused(const failure& why) {
 }
 
 void query_loop::on_timer() {
-  armed_for_.reset();
   refuse_late();
   end_outdated_queries();
   check_callers();
@@ -327,7 +326,7 @@ void query_loop::end_future_queries() {
 
 void query_loop::close() {
   stop_watching_keys();
-  timer_.stop();
+  timer_.cancel();
   // To another node that waits here this means: ask somebody else.
   refuse(gate_.all(), no_leader);
   for (const auto& [id, one] : waiting_) {
@@ -507,10 +506,8 @@ void query_loop::arm_timer() {
     next = std::min(next.value_or(time_point::max()), *due);
   if (lag_check_at_)
     next = std::min(next.value_or(time_point::max()), *lag_check_at_);
-  if (!next || (armed_for_ && *armed_for_ <= *next))
-    return;
-  armed_for_ = next;
-  timer_.set(*next);
+  if (next)
+    timer_.fire_by(*next);
 }
 
 }  // namespace troupe::actors::reads

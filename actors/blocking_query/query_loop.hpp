@@ -21,12 +21,12 @@
 #include <utility>
 #include <vector>
 
-#include "actors/blocking_query/deadline_timer.hpp"
 #include "actors/blocking_query/read_gate.hpp"
 #include "actors/blocking_query/waiting_callers.hpp"
 #include "actors/blocking_query/watch_registry.hpp"
 #include "actors/cluster_view/key_watchers.hpp"
 #include "actors/cluster_view/leadership.hpp"
+#include "actors/runtime/actor_services.hpp"
 #include "storage/lmdb/transaction.hpp"
 
 namespace troupe::actors::reads {
@@ -104,7 +104,7 @@ class query_loop {
     access_control* rules = nullptr;
   };
 
-  query_loop(duties& host, io_thread& home, const loop_options& given);
+  query_loop(duties& host, actor_services& actor, const loop_options& given);
 
   // -- for a handler ---------------------------------------------------------
 
@@ -191,8 +191,7 @@ class query_loop {
   key_watchers* watchers_;
   bool watches_keys_ = false;  // it counts among them
   std::minstd_rand jitter_;
-  deadline_timer timer_;
-  std::optional<time_point> armed_for_;
+  timer timer_;
   std::optional<time_point> lag_check_at_;  // while queries wait
   std::uint64_t highest_index_ = 0;         // that a query waits for, since end_future_queries()
   std::optional<storage::read_transaction> txn_;

@@ -9,20 +9,21 @@
 
 namespace troupe::actors::reads {
 
-reader_actor::reader_actor(caf::actor_config& config, io_thread& home, reader_needs needs,
+reader_actor::reader_actor(caf::actor_config& config, const node_context& node, reader_needs needs,
                            answerer role)
-    : relay_actor(config, home),
+    : relay_actor(config, node),
       needs_(std::move(needs)),
       role_(role),
-      metrics_(*needs_.metrics),
-      loop_(
-          *this, home,
-          {needs_.state, needs_.leads, needs_.jitter_seed, needs_.watchers, needs_.access.get()}) {
-  needs_.home = &home;
+      metrics_(*node.metrics),
+      loop_(*this, *this,
+            {node.state, node.leads, node.random_seed(),
+             role == answerer::kv_shard ? node.watchers : nullptr, node.access.get()}) {
+  needs_.access = node.access;
+  needs_.home = node.thread;
 }
 
 reader_actor::behavior_type reader_actor::make_behavior() {
-  send(needs_.state_machine, m::SubscribeToChanges());
+  send(node_.state_machine, m::SubscribeToChanges());
   follow_permissions();
   // From the router.
   on_unmatched([this](envelope message) {
@@ -57,8 +58,6 @@ const char* reader_actor::name() const {
 void reader_actor::on_exit() {
   acl_changes_ = {};
   loop_.close();
-  needs_.raft_peer = nullptr;
-  needs_.state_machine = nullptr;
 }
 
 void reader_actor::follow_permissions() {
@@ -95,14 +94,14 @@ void reader_actor::defer(std::unique_ptr<pending_query> waiting, watch_interest 
 }
 
 time_point reader_actor::now() const {
-  return system().clock().now();
+  return actor_services::now();
 }
 
 void reader_actor::ask_read_index(bool always_confirm) {
   m::ReadIndexQuery round;
   round.set_always_confirm(always_confirm);
   // The raft_peer answers within the hold; a limit here would cost the clock an entry a round.
-  request(needs_.raft_peer, caf::infinite, std::move(round))
+  request(node_.raft_peer, caf::infinite, std::move(round))
       .then(
           [this, since = now()](const m::ReadIndexReply&) {
             metrics_.confirmations.add(now() - since);
@@ -120,10 +119,8 @@ void reader_actor::run_beside(std::function<void()> work, std::function<void()> 
                     [self = caf::strong_actor_ptr(ctrl()), then = std::move(then)] { then(); });
 }
 
-state_reader_actor spawn_state_reader(caf::actor_system& system, io_thread& home,
-                                      reader_needs needs) {
-  needs.watchers = nullptr;  // nobody waits for a key here
-  return spawn_reader<answerer::state_reader>(system, home, std::move(needs));
+state_reader_actor spawn_state_reader(const node_context& node, reader_settings settings) {
+  return spawn_reader<answerer::state_reader>(node, {std::move(settings)});
 }
 
 }  // namespace troupe::actors::reads

@@ -19,7 +19,8 @@ namespace troupe::actors::reads {
 class reader_actor : public relay_actor<state_reader_actor>, private query_loop::duties {
  public:
   // Takes the requests whose rule names `role`.
-  reader_actor(caf::actor_config& config, io_thread& home, reader_needs needs, answerer role);
+  reader_actor(caf::actor_config& config, const node_context& node, reader_needs needs,
+               answerer role);
 
   const char* name() const override;
   behavior_type make_behavior() override;
@@ -50,12 +51,11 @@ class reader_actor : public relay_actor<state_reader_actor>, private query_loop:
 };
 
 template <answerer role>
-reader_handle<role> spawn_reader(caf::actor_system& system, io_thread& home, reader_needs needs) {
-  return caf::actor_cast<reader_handle<role>>(
-      system.spawn<reader_actor>(std::ref(home), std::move(needs), role));
+reader_handle<role> spawn_reader(const node_context& node, reader_needs needs) {
+  return node.own(caf::actor_cast<reader_handle<role>>(
+      node.system->spawn<reader_actor>(node, std::move(needs), role)));
 }
 
-state_reader_actor spawn_state_reader(caf::actor_system& system, io_thread& home,
-                                      reader_needs needs);
+state_reader_actor spawn_state_reader(const node_context& node, reader_settings settings);
 
 }  // namespace troupe::actors::reads

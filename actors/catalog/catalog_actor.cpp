@@ -6,13 +6,13 @@
 
 namespace troupe::actors::reads {
 
-catalog_actor spawn_catalog(caf::actor_system& system, io_thread& home, reader_needs needs) {
-  needs.watchers = nullptr;  // nobody waits for a key here
+catalog_actor spawn_catalog(const node_context& node, reader_settings settings) {
+  reader_needs needs{std::move(settings)};
   if (!needs.overviews)
     needs.overviews = std::make_shared<kept_overviews>();
   needs.recent =
-      std::make_shared<recent_changes>(recent_changes::of::catalog, needs.catalog_followers);
-  return spawn_reader<answerer::catalog>(system, home, std::move(needs));
+      std::make_shared<recent_changes>(recent_changes::of::catalog, node.catalog_followers);
+  return spawn_reader<answerer::catalog>(node, std::move(needs));
 }
 
 }  // namespace troupe::actors::reads

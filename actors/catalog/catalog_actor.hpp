@@ -5,6 +5,6 @@
 
 namespace troupe::actors::reads {
 
-catalog_actor spawn_catalog(caf::actor_system& system, io_thread& home, reader_needs needs);
+catalog_actor spawn_catalog(const node_context& node, reader_settings settings);
 
 }  // namespace troupe::actors::reads

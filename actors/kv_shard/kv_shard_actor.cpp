@@ -4,9 +4,10 @@
 
 namespace troupe::actors::reads {
 
-kv_shard_actor spawn_kv_shard(caf::actor_system& system, io_thread& home, reader_needs needs) {
-  needs.recent = std::make_shared<recent_changes>(recent_changes::of::keys, needs.watchers);
-  return spawn_reader<answerer::kv_shard>(system, home, std::move(needs));
+kv_shard_actor spawn_kv_shard(const node_context& node, reader_settings settings) {
+  reader_needs needs{std::move(settings)};
+  needs.recent = std::make_shared<recent_changes>(recent_changes::of::keys, node.watchers);
+  return spawn_reader<answerer::kv_shard>(node, std::move(needs));
 }
 
 }  // namespace troupe::actors::reads

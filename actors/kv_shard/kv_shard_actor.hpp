@@ -5,6 +5,6 @@
 
 namespace troupe::actors::reads {
 
-kv_shard_actor spawn_kv_shard(caf::actor_system& system, io_thread& home, reader_needs needs);
+kv_shard_actor spawn_kv_shard(const node_context& node, reader_settings settings);
 
 }  // namespace troupe::actors::reads

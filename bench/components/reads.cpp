@@ -128,8 +128,7 @@ raft_peer_actor::behavior_type silent_raft_peer() {
           [](const m::RaftStatusQuery&) { return m::RaftStatus(); },
           [](const m::SubscribeToLeadership&) {},
           [](const m::PromiseBootstrap&) { return m::BootstrapPromise(); },
-          [](const m::BootstrapRaft&) { return m::RaftServersChanged(); },
-          [](const m::RaftTick&) {}};
+          [](const m::BootstrapRaft&) { return m::RaftServersChanged(); }};
 }
 
 state_machine_actor::behavior_type silent_state_machine() {
@@ -140,11 +139,9 @@ state_machine_actor::behavior_type silent_state_machine() {
 // A connection's part: keeps `window` gets under way from an actor on the same io_thread.
 class asker : public io_actor<gateway_actor> {
  public:
-  asker(caf::actor_config& config, io_thread& home, kv_shard_actor shard)
-      : io_actor(config, home), shard_(std::move(shard)) {}
-  behavior_type make_behavior() override {
-    return {[](const m::GatewayTick&) {}};
-  }
+  asker(caf::actor_config& config, const node_context& node, kv_shard_actor shard)
+      : io_actor(config, node), shard_(std::move(shard)) {}
+  behavior_type make_behavior() override { return no_messages(); }
   void run(int gets, int window, std::atomic<bool>& finished) {
     left_ = gets;
     under_way_ = 0;
@@ -187,10 +184,15 @@ void kv_get_through_a_shard(benchmark::State& state) {
   caf::actor_system system(config);
   io_thread home(system);
   home.start();
-  auto shard = spawn_kv_shard(
-      system, home,
-      {&keys.env(), &leads, system.spawn(silent_raft_peer), system.spawn(silent_state_machine), 1});
-  auto from = system.spawn<asker>(std::ref(home), shard);
+  const node_context node{
+      .system = &system,
+      .thread = &home,
+      .state = &keys.env(),
+      .leads = &leads,
+      .raft_peer = caf::actor_cast<raft_servers_actor>(system.spawn(silent_raft_peer)),
+      .state_machine = system.spawn(silent_state_machine)};
+  auto shard = spawn_kv_shard(node, {});
+  auto from = system.spawn<asker>(node, shard);
   auto* asking = caf::actor_cast<asker*>(from);
   constexpr int gets_a_round = 10'000;
   const int window = static_cast<int>(state.range(0));

@@ -15,6 +15,7 @@
 #include "actors/acl/state_access.hpp"
 #include "actors/agent/remote_exec/remote_executor.hpp"
 #include "actors/agent/self/agent_self_actor.hpp"
+#include "actors/assembly/readers.hpp"
 #include "actors/authorization/document_cache.hpp"
 #include "actors/cluster/leader/leader_duties_actor.hpp"
 #include "actors/cluster_view/bootstrap_wait.hpp"
@@ -55,14 +56,6 @@ class server;
 }
 
 namespace troupe::agent {
-
-// What reads the state for the requests of one thread.
-struct thread_readers {
-  actors::kv_shard_actor kv_shard;
-  actors::catalog_actor catalog;
-  actors::state_reader_actor state_reader;
-  std::shared_ptr<actors::latest<caf::weak_actor_ptr>> router;
-};
 
 class copy_check;
 
@@ -216,7 +209,7 @@ struct membership : node_base {
 
 struct server_handles {
   actors::raft::raft_group raft;
-  std::vector<thread_readers> readers;  // of each thread
+  std::vector<actors::reads::thread_readers> readers;  // of each thread
   actors::peering_actor peering;
   actors::leader_duties_actor duties;
   actors::node_excluder_actor excluder;

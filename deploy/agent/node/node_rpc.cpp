@@ -156,8 +156,7 @@ void rpc_actors::start_routers() {
     routers.push_back(
         host.own(actors::router::spawn_router(*host.system, *host.threads[i], needs)));
     if (config.server)
-      server.readers[i].router->store(std::make_shared<const caf::weak_actor_ptr>(
-          caf::actor_cast<caf::weak_actor_ptr>(routers.back())));
+      server.readers[i].attach(routers.back());
     needs.others.ever_knew_any = {};
     own_routers.push_back(config.server ? routers.back()
                                         : host.own(actors::router::spawn_router(

@@ -6,7 +6,6 @@
 #include <fmt/format.h>
 
 #include "actors/blocking_query/list_cache.hpp"
-#include "actors/catalog/catalog_actor.hpp"
 #include "actors/catalog/kept_overviews.hpp"
 #include "actors/cluster/autopilot/autopilot_actor.hpp"
 #include "actors/cluster/leader/leader_duties_actor.hpp"
@@ -14,7 +13,6 @@
 #include "actors/cluster/snapshots/snapshot_schedule_actor.hpp"
 #include "actors/gossip_member/coordinates/coordinate_batcher_actor.hpp"
 #include "actors/kv_shard/key_expirer_actor.hpp"
-#include "actors/kv_shard/kv_shard_actor.hpp"
 #include "actors/rpc/transport/link_directory.hpp"
 #include "actors/runtime/outside.hpp"
 #include "actors/session/session_keeper_actor.hpp"
@@ -103,7 +101,6 @@ result<void> server_actors::start_raft() {
   needs.options = raft_options_of(config, data.id);
   data.give_cluster(needs);
   needs.options.served_newer_state = has_served_newer_state(data.directory->path());
-
   if (security.state_access)
     needs.access_changed = [known = security.state_access] { known->changed(); };
   needs.send_to_server = actors::link::raft_sender(view.servers);
@@ -129,23 +126,8 @@ void server_actors::start_readers() {
   actors::reads::sweep_periodically(*host.threads.front(), lists, data.storage.machine->state());
   for (auto& thread : host.threads) {
     shared.push_back(std::make_shared<actors::shared_answers>());
-    const auto router = std::make_shared<actors::latest<caf::weak_actor_ptr>>();
-    const actors::reads::reader_needs needs{.state = &data.storage.machine->state(),
-                                            .leads = &view.leads,
-                                            .raft_peer = raft.peer,
-                                            .state_machine = raft.state_machine,
-                                            .jitter_seed = actors::random_seed(),
-                                            .watchers = &watchers,
-                                            .catalog_followers = &catalog_followers,
-                                            .access = security.access,
-                                            .shared = shared.back(),
-                                            .overviews = overviews,
-                                            .lists = lists,
-                                            .router = router};
-    readers.push_back({host.own(actors::reads::spawn_kv_shard(*host.system, *thread, needs)),
-                       host.own(actors::reads::spawn_catalog(*host.system, *thread, needs)),
-                       host.own(actors::reads::spawn_state_reader(*host.system, *thread, needs)),
-                       router});
+    readers.push_back(
+        actors::reads::start(host.context.on(*thread), {shared.back(), overviews, lists}));
   }
 }
 

@@ -25,6 +25,7 @@
 #include "storage/log/memory_raft_log.hpp"
 #include "storage/state_machine.hpp"
 #include "tests/support/played_actor.hpp"
+#include "tests/support/played_raft_peer.hpp"
 #include "tests/support/temporary_directory.hpp"
 
 namespace troupe::actors::reads {
@@ -71,13 +72,17 @@ class reader_world {
     leads_.leads(true);
     leads_.grant_lease(leadership::clock::time_point::max());
     home_.start();
-    reader_needs needs{&state_->state(), &leads_,
-                       system_.spawn([told = &told_]() { return raft_peer_behavior(told); }),
-                       system_.spawn(state_machine_behavior), 42};
-    needs.access = std::move(rules);
-    kv_ = spawn_kv_shard(system_, home_, needs);
-    catalog_ = spawn_catalog(system_, home_, needs);
-    others_ = spawn_state_reader(system_, home_, needs);
+    node_context node{&system_, &home_};
+    node.state = &state_->state();
+    node.leads = &leads_;
+    node.raft_peer =
+        tests::as_raft_peer(system_.spawn([told = &told_]() { return raft_peer_behavior(told); }));
+    node.state_machine = system_.spawn(state_machine_behavior);
+    node.random_seed = [] { return 42; };
+    node.access = std::move(rules);
+    kv_ = spawn_kv_shard(node, {});
+    catalog_ = spawn_catalog(node, {});
+    others_ = spawn_state_reader(node, {});
   }
   ~reader_world() {
     self_->send_exit(kv_, caf::exit_reason::user_shutdown);

@@ -33,6 +33,7 @@ class waiting_for_a_key : public testing::Test {
     data_.emplace(std::move(*opened));
     auto disk = raft::open_raft_storage(*data_, {.map_bytes = 1 << 28});
     EXPECT_TRUE(disk);
+    node_context node{&*system_};
     raft::raft_settings needs;
     needs.threads = &*threads_;
     needs.storage = *disk;
@@ -41,17 +42,15 @@ class waiting_for_a_key : public testing::Test {
     needs.options.heartbeat_interval = 20ms;
     needs.options.election_timeout_min = 100ms;
     needs.options.election_timeout_max = 200ms;
-    needs.shared = &leads_;
-    needs.watchers = &watchers_;
+    node.leads = &leads_;
+    node.watchers = &watchers_;
     needs.send_to_server = [](m::RaftMessage&&) {};
-    group_ = *raft::start(*system_, std::move(needs));
+    group_ = *raft::start(node, std::move(needs));
     home_->start();
-    shard_ = spawn_kv_shard(*system_, *home_,
-                            {.state = &disk->machine->state(),
-                             .leads = &leads_,
-                             .raft_peer = group_.peer,
-                             .state_machine = group_.state_machine,
-                             .watchers = &watchers_});
+    node.state = &disk->machine->state();
+    node.raft_peer = group_.peer;
+    node.state_machine = group_.state_machine;
+    shard_ = spawn_kv_shard(node.on(*home_), {});
   }
   ~waiting_for_a_key() override {
     caf::anon_send_exit(shard_, caf::exit_reason::user_shutdown);

@@ -6,9 +6,7 @@
 #include <fmt/core.h>
 
 #include "actors/acl/state_access.hpp"
-#include "actors/blocking_query/reader_actor.hpp"
-#include "actors/catalog/catalog_actor.hpp"
-#include "actors/kv_shard/kv_shard_actor.hpp"
+#include "actors/assembly/readers.hpp"
 #include "actors/rpc/transport/peer_links_actor.hpp"
 #include "actors/runtime/outside.hpp"
 #include "actors/session/session_keeper_actor.hpp"
@@ -158,25 +156,15 @@ void agent::start_routers() {
 }
 
 void agent::start_readers(actors::io_thread& home, actors::router::router_needs& needs) {
-  const auto router = std::make_shared<actors::latest<caf::weak_actor_ptr>>();
-  const actors::reads::reader_needs reading{.state = &storage_.machine->state(),
-                                            .leads = &leads,
-                                            .raft_peer = raft_.peer,
-                                            .state_machine = raft_.state_machine,
-                                            .jitter_seed = actors::random_seed(),
-                                            .watchers = &watchers_,
-                                            .catalog_followers = &catalog_followers_,
-                                            .access = access_,
-                                            .router = router};
-  needs.kv_shard = actors::reads::spawn_kv_shard(running.actors(), home, reading);
-  needs.catalog = actors::reads::spawn_catalog(running.actors(), home, reading);
-  needs.state_reader = actors::reads::spawn_state_reader(running.actors(), home, reading);
+  const auto readers = actors::reads::start(node_.on(home), {});
+  needs.kv_shard = readers.kv_shard;
+  needs.catalog = readers.catalog;
+  needs.state_reader = readers.state_reader;
   needs.raft_peer = raft_.peer;
   needs.leads = &leads;
   needs.access = access_;
   routers_.push_back(actors::router::spawn_router(running.actors(), home, needs));
-  router->store(std::make_shared<const caf::weak_actor_ptr>(
-      caf::actor_cast<caf::weak_actor_ptr>(routers_.back())));
+  readers.attach(routers_.back());
 }
 
 void agent::start_links(network& net) {
