@@ -42,11 +42,12 @@ bool creates_auth_method(const m::Propose& request) {
 // A creation is refused if an earlier one was not yet applied when it was resolved.
 void propose_auth_method(m::Propose request, router_state& router,
                          caf::typed_response_promise<m::CommandResult> promise) {
-  auto pending = router.request(router.needs().raft_peer, caf::infinite, request);
+  auto pending = router.request(router.own_node().raft_peer, caf::infinite, request);
   pending.then(
       [request = std::move(request), &router, promise](m::CommandResult& outcome) mutable {
         if (!outcome.error().empty() && creates_auth_method(request) &&
-            resolve_auth_method(request, *router.needs().access) && !creates_auth_method(request))
+            resolve_auth_method(request, *router.own_node().access) &&
+            !creates_auth_method(request))
           propose_auth_method(std::move(request), router, promise);
         else
           promise.deliver(std::move(outcome));
@@ -57,7 +58,7 @@ void propose_auth_method(m::Propose request, router_state& router,
 }  // namespace
 
 bool route_auth_method_write(m::Propose& request, router_state& router) {
-  const auto& control = router.needs().access;
+  const auto& control = router.own_node().access;
   if (!control || control->state() == nullptr)
     return false;
   if (const auto resolved = resolve_auth_method(request, *control); !resolved)

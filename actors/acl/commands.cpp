@@ -104,21 +104,21 @@ bool command_rule<m::AclWrite>::is_for_the_primary(const m::AclWrite& command,
   const auto& given = router.needs();
   // Only the leader is certain to know a local token that a login has just created.
   if (command.has_logout()) {
-    if (!given.resolution.tokens || !given.leads->leads())
+    if (!given.resolution.tokens || !router.own_node().leads->leads())
       return false;
-    const auto is_local = is_local_secret(*given.access, command.logout());
+    const auto is_local = is_local_secret(*router.own_node().access, command.logout());
     return is_local && !*is_local;  // a secret that may be local stays in this datacenter
   }
-  return given.access && is_for_all_datacenters(command, *given.access);
+  return router.own_node().access && is_for_all_datacenters(command, *router.own_node().access);
 }
 
 bool command_rule<m::AclWrite>::route(m::Propose& request, router::router_state& router) {
   auto& write = *request.mutable_command()->mutable_acl();
   if (write.has_auth_method_set() || write.has_auth_method_delete())
     return router::route_auth_method_write(request, router);
-  if (!router.needs().access || router.needs().access->state() == nullptr)
+  if (!router.own_node().access || router.own_node().access->state() == nullptr)
     return false;
-  const auto valid = check_against_state(write, *router.needs().access);
+  const auto valid = check_against_state(write, *router.own_node().access);
   if (!valid)
     router.fail(valid.error());
   return !valid;

@@ -42,12 +42,14 @@ void ask_primary(router::router_state& router, Request query, const m::QueryMeta
           std::move(otherwise));
 }
 
-m::result<bool> lists_tokens_locally(const router::router_needs& given, const std::string& secret) {
-  const auto replicates = read_state(*given.access, [&](const auto& txn) {
+m::result<bool> lists_tokens_locally(const router::router_state& router,
+                                     const std::string& secret) {
+  const auto& access = *router.own_node().access;
+  const auto replicates = read_state(access, [&](const auto& txn) {
     const auto settings = storage::find_node_trust(txn);
-    return given.token_replication.value_or(settings && settings->upgraded());
+    return router.needs().token_replication.value_or(settings && settings->upgraded());
   });
-  return !replicates || *replicates ? replicates : is_local_secret(*given.access, secret);
+  return !replicates || *replicates ? replicates : is_local_secret(access, secret);
 }
 
 }  // namespace
@@ -71,7 +73,7 @@ bool rule<m::AclTokenGet>::route(m::AclTokenGet& request, router::router_state& 
   if (!given.resolution.tokens || request.context().this_node() ||
       (request.context().has_other_node() && request.accessor_id() == m::acl::shared_dns_accessor))
     return false;
-  const auto is_local = is_local_secret(*given.access, secret);
+  const auto is_local = is_local_secret(*router.own_node().access, secret);
   if (is_local && *is_local)
     return false;
   auto response = router.make_response_promise<m::AclTokens>();
@@ -105,7 +107,7 @@ bool rule<m::AclTokensQuery>::route(m::AclTokensQuery& request, router::router_s
   const auto& given = router.needs();
   if (!given.resolution.tokens || request.context().this_node())
     return false;
-  const auto is_local = lists_tokens_locally(given, request.context().token());
+  const auto is_local = lists_tokens_locally(router, request.context().token());
   if (is_local && *is_local)
     return false;
   auto response = router.make_response_promise<m::AclTokens>();
@@ -135,8 +137,8 @@ bool rule<m::AclTokensQuery>::route(m::AclTokensQuery& request, router::router_s
 
 bool rule<m::AclLogin>::route(m::AclLogin& request, router::router_state& router) {
   const auto& given = router.needs();
-  if (given.unix_now_ns)
-    request.set_now_ns(given.unix_now_ns());
+  if (router.own_node().unix_now_ns)
+    request.set_now_ns(router.own_node().unix_now_ns());
   request.clear_heard();  // only what this server hears itself counts
   auto promise = router.make_response_promise<m::AclLoggedIn>();
   std::make_shared<router::login>(router, router.keep_alive(), std::move(request), promise)
@@ -148,7 +150,7 @@ bool rule<m::AclLogin>::route(m::AclLogin& request, router::router_state& router
 
 bool rule<m::AclRefusalsQuery>::route(m::AclRefusalsQuery& request, router::router_state& router) {
   const auto& given = router.needs();
-  auto own = given.access ? given.access->refusals() : m::AclRefusals();
+  auto own = router.own_node().access ? router.own_node().access->refusals() : m::AclRefusals();
   if (request.of_this_server() || !given.others.ids) {
     router.response(std::move(own));
     return true;

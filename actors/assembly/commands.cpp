@@ -96,8 +96,8 @@ void rule<m::Propose>::redirect(m::Propose& request, const router::router_state&
     if constexpr (requires { &command_rule<Payload>::is_for_the_primary; }) {
       if (command_rule<Payload>::is_for_the_primary(payload, router)) {
         request.mutable_context()->set_datacenter(primary);
-        if (primary != router.needs().datacenter)
-          request.set_origin_datacenter(router.needs().datacenter);
+        if (primary != router.own_node().datacenter)
+          request.set_origin_datacenter(router.own_node().datacenter);
       }
     }
   });

@@ -111,7 +111,7 @@ void propose_if_unchanged(m::Propose write, std::int64_t index, caf::response_pr
     command.mutable_config_entry_delete()->set_cas(index);
   else
     entry_set_in(command).set_cas(index);
-  router.request(router.needs().raft_peer, caf::infinite, std::move(write))
+  router.request(router.own_node().raft_peer, caf::infinite, std::move(write))
       .then(
           [promise](m::CommandResult& result) mutable {
             if (!result.done() && result.error().empty())
@@ -134,7 +134,7 @@ bool propose_after_review(const m::Propose& request, m::EntryReviewQuery query,
       (!query.has_entry() && !reads::needs_entry_review(query.kind(), {})))
     return false;
   const auto& origin = request.origin_datacenter();
-  query.set_datacenter(router.needs().datacenter);
+  query.set_datacenter(router.own_node().datacenter);
   query.set_origin_datacenter(origin.empty() ? query.datacenter() : origin);
   auto promise = router.make_response_promise();
   router.request(router.needs().state_reader, caf::infinite, as_this_node(std::move(query)))
@@ -147,7 +147,7 @@ bool propose_after_review(const m::Propose& request, m::EntryReviewQuery query,
             else if (review.has_cas())
               propose_if_unchanged(std::move(write), review.cas(), promise, router);
             else
-              promise.delegate(caf::actor_cast<caf::actor>(router.needs().raft_peer),
+              promise.delegate(caf::actor_cast<caf::actor>(router.own_node().raft_peer),
                                std::move(write));
           },
           [promise](const caf::error& why) mutable { promise.deliver(why); });
@@ -160,7 +160,7 @@ template <class Command>
 void require_checks(Command& command, const m::RequestContext& context,
                     const router::router_state& router) {
   const auto& primary = router.needs().primary_datacenter;
-  const bool is_primary = primary.empty() || primary == router.needs().datacenter;
+  const bool is_primary = primary.empty() || primary == router.own_node().datacenter;
   if (is_primary || !is_servers_own_write(context))
     command.set_check_chains(true);
 }

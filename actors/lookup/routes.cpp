@@ -50,7 +50,7 @@ bool rule<m::LookupSourcesQuery>::route(m::LookupSourcesQuery& request,
                                         router::router_state& router) {
   const auto& given = router.needs();
   auto names = given.others.expected_datacenters ? given.others.expected_datacenters()
-                                                 : std::vector{given.datacenter};
+                                                 : std::vector{router.own_node().datacenter};
   auto promise = router.make_response_promise<m::LookupSources>();
   router.request(given.state_reader, caf::infinite, std::move(request))
       .then(

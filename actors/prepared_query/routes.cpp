@@ -30,14 +30,14 @@ bool rule<m::PreparedQueryExecute>::route(m::PreparedQueryExecute& request,
   const auto& given = router.needs();
   auto promise = router.make_response_promise<m::PreparedQueryResult>();
   const auto query = std::make_shared<router::query_failover<router::router_state>>(
-      router, router.keep_alive(), given.datacenter, std::move(request), promise);
+      router, router.keep_alive(), router.own_node().datacenter, std::move(request), promise);
   query->ask_here(given.state_reader, given.others.datacenters);
   return true;
 }
 
 std::string rule<m::PreparedQueryExecute>::unresolved_token(const m::PreparedQueryExecute& request,
                                                             const router::router_state& router) {
-  auto& rules = *router.needs().access;
+  auto& rules = *router.own_node().access;
   const auto unresolved = [&](const std::string& secret) {
     return rules.needs_resolution(secret) ? secret : std::string();
   };

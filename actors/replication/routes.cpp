@@ -10,7 +10,7 @@ namespace troupe::actors {
 bool rule<m::ReplicationStatusQuery>::route(m::ReplicationStatusQuery& request,
                                             router::router_state& router) {
   const auto& given = router.needs();
-  if (!given.replication_status || (given.leads && !given.leads->leads())) {
+  if (!given.replication_status || (router.own_node().leads && !router.own_node().leads->leads())) {
     router.fail({m::errc::no_leader, "No cluster leader"});
     return true;
   }

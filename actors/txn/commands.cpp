@@ -101,12 +101,11 @@ early_response<m::CommandResult> command_rule<m::Txn>::refuse(const m::Txn& comm
 }
 
 bool command_rule<m::Txn>::route(m::Propose& request, router::router_state& router) {
-  const auto& given = router.needs();
-  if (!given.access) {
+  if (!router.own_node().access) {
     router.delegate(router.handler<answerer::session_keeper>(), std::move(request));
     return true;
   }
-  const auto who = given.access->find(request.context());
+  const auto who = router.own_node().access->find(request.context());
   if (!who) {
     router.fail(who.error());
     return true;

@@ -76,7 +76,7 @@ void check_and_finalize(router::router_state& router, m::FinalizeUpgrade request
             .then([response](const m::RaftServersChanged& done) mutable { response.deliver(done); },
                   [&router, response, retry, retries](caf::error& why) mutable {
                     if (retries > 0 && from_caf(why).code == m::errc::unavailable)
-                      router.post_after(retry_interval, retry);
+                      router.after(retry_interval, retry);
                     else
                       response.deliver(std::move(why));
                   });
@@ -87,7 +87,7 @@ void check_and_finalize(router::router_state& router, m::FinalizeUpgrade request
 
 bool rule<m::UpgradeStatusQuery>::route(m::UpgradeStatusQuery& request,
                                         router::router_state& router) {
-  const auto& acls = router.needs().access;
+  const auto& acls = router.own_node().access;
   if (!acls)
     return false;
   with_upgrade_status(

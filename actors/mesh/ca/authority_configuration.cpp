@@ -39,7 +39,7 @@ class configuration_flow : public std::enable_shared_from_this<configuration_flo
   // rotated afterwards.
   void start() {
     const auto timeout = patience_of(request_);
-    router_.post_after(timeout - std::min(timeout / 4, commit_margin), [weak = weak_from_this()] {
+    router_.after(timeout - std::min(timeout / 4, commit_margin), [weak = weak_from_this()] {
       if (const auto self = weak.lock())
         self->on_deadline();
     });
@@ -130,7 +130,7 @@ bool command_rule<m::CaUpdate>::route(m::Propose& request, router::router_state&
   auto details = fmt::format("root={} previous={} key={}-{}", root.id(), update.expected_root_id(),
                              root.private_key_type(), root.private_key_bits());
   auto promise = router.make_response_promise<m::CommandResult>();
-  router.request(router.needs().raft_peer, caf::infinite, std::move(request))
+  router.request(router.own_node().raft_peer, caf::infinite, std::move(request))
       .then(
           [promise, details = std::move(details)](m::CommandResult& outcome) mutable {
             if (outcome.done())

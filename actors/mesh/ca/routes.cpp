@@ -45,7 +45,7 @@ m::result<void> refuse_node_names(const m::CaSign& request, const router::settli
 }
 
 // auto_encrypt issues a certificate to a caller with node:write on the name.
-void authorize_enrollment(m::EnrollRequest& request, const router::router_needs& given) {
+void authorize_enrollment(m::EnrollRequest& request, const node_context& given) {
   auto& terms = *request.mutable_terms();
   if (!given.access || !terms.anybody() || request.server() || !request.intro_token().empty())
     return;
@@ -131,7 +131,7 @@ bool rule<m::CaConfigure>::route(m::CaConfigure& request, router::router_state& 
 
 bool rule<m::EnrollRequest>::route(m::EnrollRequest& request, router::router_state& router) {
   const auto& given = router.needs();
-  authorize_enrollment(request, given);
+  authorize_enrollment(request, router.own_node());
   auto promise = router.make_response_promise<m::Enrolled>();
   request.clear_heard();  // only what this server hears itself counts
   std::make_shared<router::enrollment>(router, router.keep_alive(), std::move(request), promise)

@@ -57,7 +57,7 @@ class signing_flow : public std::enable_shared_from_this<signing_flow> {
   }
 
   void sign_after(std::chrono::nanoseconds delay) {
-    router_.post_after(delay, [self = shared_from_this()] { self->sign(); });
+    router_.after(delay, [self = shared_from_this()] { self->sign(); });
   }
 
   void sign() {

@@ -28,12 +28,12 @@ std::int64_t as_unix_ns(std::int64_t unix_s) {
   return std::chrono::nanoseconds(std::min(std::chrono::seconds(unix_s), latest_s)).count();
 }
 
-void add_own_facts(const router::router_needs& needs, m::ServerReport& report) {
-  const auto& facts = process_facts();
+void add_own_facts(const node_context& node, m::ServerReport& report) {
+  const auto& facts = *node.facts;
   const std::chrono::duration<double> interval =
       std::chrono::nanoseconds(facts.snapshot_interval_ns.load());
   report.set_state("ok");
-  report.set_leader(needs.leads == nullptr || needs.leads->leads());
+  report.set_leader(node.leads == nullptr || node.leads->leads());
   report.set_version(std::string(m::troupe_version));
   report.set_certificate_expires(as_unix_ns(facts.certificate_expires));
   report.set_snapshot_interval_seconds(interval.count());
@@ -50,13 +50,14 @@ class status_flow : public std::enable_shared_from_this<status_flow> {
 
   void start() {
     const auto& needs = router_.needs();
+    const auto& node = router_.own_node();
     query_.set_of_this_server(true);
-    status_.set_datacenter(needs.datacenter);
-    status_.set_primary_datacenter(needs.primary_datacenter.empty() ? needs.datacenter
+    status_.set_datacenter(node.datacenter);
+    status_.set_primary_datacenter(needs.primary_datacenter.empty() ? node.datacenter
                                                                     : needs.primary_datacenter);
-    status_.set_now(needs.unix_now_ns ? needs.unix_now_ns() : 0);
+    status_.set_now(node.unix_now_ns());
     status_.set_mesh_enabled(needs.connect_enabled);
-    router_.request(needs.raft_peer, caf::infinite, as_this_node<m::RaftStatusQuery>())
+    router_.request(node.raft_peer, caf::infinite, as_this_node<m::RaftStatusQuery>())
         .then([flow = shared_from_this()](const m::RaftStatus& raft) { flow->on_raft(raft); },
               [flow = shared_from_this()](caf::error& why) {
                 flow->response_.deliver(std::move(why));
@@ -73,12 +74,12 @@ class status_flow : public std::enable_shared_from_this<status_flow> {
       report.set_address(server.address());
       report.set_voter(!server.non_voter());
       report.set_state("unreachable");
-      if (server.id() == *process_facts().id.load())
-        add_own_facts(router_.needs(), report);
+      if (server.id() == router_.own_node().id)
+        add_own_facts(router_.own_node(), report);
       else
         ask_server(report, server.id() == raft.leader_id());
     }
-    router_.post_after(server_report_timeout, [weak = weak_from_this()] {
+    router_.after(server_report_timeout, [weak = weak_from_this()] {
       if (const auto flow = weak.lock(); flow && !flow->router_.has_exited())
         flow->respond();
     });
@@ -154,7 +155,7 @@ bool rule<m::DatacenterStatusQuery>::route(m::DatacenterStatusQuery& request,
                                            router::router_state& router) {
   if (request.of_this_server()) {
     m::DatacenterStatus own;
-    add_own_facts(router.needs(), *own.add_servers());
+    add_own_facts(router.own_node(), *own.add_servers());
     router.response(std::move(own));
   } else {
     std::make_shared<status_flow>(router, std::move(request))->start();

@@ -40,7 +40,7 @@ std::chrono::seconds traffic_time() {
 }  // namespace
 
 bool refer_to_leader(router::router_state& router) {
-  const auto* server = router.needs().leads;
+  const auto* server = router.own_node().leads;
   if (server == nullptr || server->leads())
     return false;
   const auto leader = server->leader();

@@ -74,7 +74,7 @@ forwarded_request::forwarded_request(router_state& router, caf::strong_actor_ptr
     history_ = router.history_of(datacenter_);
   if (search_ == nullptr)
     return;
-  epoch_ = router_.needs().seen->epoch(datacenter_);
+  epoch_ = router_.own_node().seen->epoch(datacenter_);
   auto& context = request_.context();
   if (const auto generation = context.seen().generation(); generation >> epoch_shift != epoch_)
     context.clear_seen();
@@ -86,7 +86,7 @@ forwarded_request::forwarded_request(router_state& router, caf::strong_actor_ptr
 bool forwarded_request::follow_epoch() {
   if (search_ == nullptr)
     return false;
-  const auto epoch = router_.needs().seen->epoch(datacenter_);
+  const auto epoch = router_.own_node().seen->epoch(datacenter_);
   if (std::exchange(epoch_, epoch) == epoch)
     return false;
   request_.context().clear_seen();
@@ -365,9 +365,9 @@ void forwarded_request::try_later(const messages::failure& why) {
   tried_.clear();
   met_stall_ = false;
   const auto now = router_.now();
-  if (const auto* own = router_.needs().leads; own != nullptr && search_ == nullptr &&
-                                               request_.is_for_the_leader() &&
-                                               request_.sender_has_choice()) {
+  if (const auto* own = router_.own_node().leads; own != nullptr && search_ == nullptr &&
+                                                  request_.is_for_the_leader() &&
+                                                  request_.sender_has_choice()) {
     if (is_outdated(*own))
       return end(outdated_failure());
     // It hears the leader, but cannot reach it. Another server may.
@@ -382,7 +382,7 @@ void forwarded_request::try_later(const messages::failure& why) {
     messages::limit_reached<"rpc_hold_timeout">();
     return end(refusal_ && why.code == errc::not_sent ? *refusal_ : why);
   }
-  router_.post_after(router_.drawn(*pause), [self = shared_from_this()] { self->send(); });
+  router_.after(router_.drawn(*pause), [self = shared_from_this()] { self->send(); });
 }
 
 }  // namespace troupe::actors::router

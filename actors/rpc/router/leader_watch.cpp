@@ -19,7 +19,7 @@ void leader_watch::add(std::uint64_t id, const std::string& leader,
 void leader_watch::schedule() {
   if (writes_.empty() || std::exchange(is_scheduled_, true))
     return;
-  router_.post_after(m::limits::link_ping_interval, [this, alive = router_.keep_alive()] {
+  router_.after(m::limits::link_ping_interval, [this, alive = router_.keep_alive()] {
     is_scheduled_ = false;
     std::map<std::string, attempts> overdue;  // by leader
     for (const auto& [id, write] : writes_) {

@@ -83,9 +83,9 @@ bool router_state::admit(routed_request& request) {
 }
 
 route router_state::route_of(routed_request& request) const {
-  if (needs_.leads == nullptr)
+  if (node_.leads == nullptr)
     return route::local;
-  const auto& server = *needs_.leads;
+  const auto& server = *node_.leads;
   const auto& type = *request.type;
   const auto& message = request.message();
   const auto& context = type.context(message);
@@ -122,7 +122,7 @@ bool router_state::choose(routed_request& request) {
   request.chosen = is_client() || is_elsewhere(context) ? route::forward : route_of(request);
   switch (request.chosen) {
     case route::not_leader: {
-      const auto leader = needs_.leads->leader();
+      const auto leader = node_.leads->leader();
       return refuse({m::errc::not_leader, leader ? *leader : ""});
     }
     case route::outdated:
@@ -147,8 +147,8 @@ bool router_state::choose(routed_request& request) {
 
 bool router_state::authenticate(routed_request& request) {
   const auto& type = *request.type;
-  if (needs_.access)
-    type.narrow_identity(request.message(), needs_.datacenter);
+  if (node_.access)
+    type.narrow_identity(request.message(), node_.datacenter);
   const auto secret = needs_.resolution.tokens && !request.has_caught_up
                           ? type.unresolved_token(request.message(), *this)
                           : std::string();
@@ -189,10 +189,10 @@ bool router_state::authorize(routed_request& request) {
   const auto& type = *request.type;
   const auto& message = request.message();
   // A malformed request is refused as such, unless the reason is not for every caller to learn.
-  if ((request.outcome && !type.is.authorizes_first) || !needs_.access || type.is_public(message))
+  if ((request.outcome && !type.is.authorizes_first) || !node_.access || type.is_public(message))
     return true;
-  const auto who = needs_.access->find(type.context(message));
-  auto denial = who ? type.refuse_forbidden(message, {**who, *needs_.access})
+  const auto who = node_.access->find(type.context(message));
+  auto denial = who ? type.refuse_forbidden(message, {**who, *node_.access})
                     : request_type::outcome(who.error());
   if (denial && !request.has_caught_up) {  // the permission may not have been replicated yet
     catch_up(suspend(request, stage::choose));
@@ -248,7 +248,7 @@ void router_state::resume(const suspended& held) {
 
 void router_state::catch_up(const suspended& held) {
   reroute_if_outdated(held);
-  request(needs_.raft_peer, caf::infinite, m::ReadIndexQuery{})
+  request(node_.raft_peer, caf::infinite, m::ReadIndexQuery{})
       .then(
           [this, held](const m::ReadIndexReply&) {
             held->request.has_caught_up = true;
@@ -263,7 +263,7 @@ void router_state::catch_up(const suspended& held) {
 // A server that has just been cut off would hold the request for all of rpc_hold_timeout.
 void router_state::reroute_if_outdated(const std::weak_ptr<suspended_request>& waiting) {
   constexpr std::chrono::milliseconds interval{250};
-  post_after(interval, [this, alive = keep_alive(), waiting] {
+  after(interval, [this, alive = keep_alive(), waiting] {
     const auto held = waiting.lock();
     if (!held || held->is_over || has_exited_)
       return;
@@ -274,7 +274,7 @@ void router_state::reroute_if_outdated(const std::weak_ptr<suspended_request>& w
     // It is not forwarded again, but its sender can find the current server.
     const auto& waits = held->request;
     held->is_over = waits.type->context(m::protobuf_in(waits.content)).to_leader() &&
-                    lags_behind_leader(*needs_.leads);
+                    lags_behind_leader(*node_.leads);
     if (held->is_over)
       return held->response.deliver(to_caf(outdated_failure()));
     reroute_if_outdated(waiting);

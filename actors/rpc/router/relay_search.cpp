@@ -10,9 +10,9 @@ namespace troupe::actors::router {
 void search_for_relays(router_state& router) {
   if (router.has_exited())
     return;
-  router.post_after(m::limits::server_probe_interval,
-                    [&router, alive = router.keep_alive()] { search_for_relays(router); });
-  const auto* own = router.needs().leads;
+  router.after(m::limits::server_probe_interval,
+               [&router, alive = router.keep_alive()] { search_for_relays(router); });
+  const auto* own = router.own_node().leads;
   if (own->leader_known() || own->cluster_id() == 0 || !is_outdated(*own))
     return;
   m::RaftStatusQuery probe;

@@ -7,37 +7,41 @@
 #include <caf/result.hpp>
 #include <caf/send.hpp>
 
+#include "actors/cluster_view/leadership.hpp"
 #include "actors/rpc/router/relay_search.hpp"
 #include "actors/rpc/router/server_fault.hpp"
 #include "actors/runtime/errors.hpp"
 #include "messages/catalog/catalog.pb.h"
+#include "messages/limits.hpp"
 
 namespace troupe::actors::router {
 
-router_state::router_state(caf::actor_config& config, io_thread& home, router_needs needs)
-    : relay_actor(config, home),
+router_state::router_state(caf::actor_config& config, const node_context& node, router_needs needs)
+    : relay_actor(config, node),
       needs_(std::move(needs)),
-      servers_(needs_.others, needs_.leads, is_client(), needs_.random_seed),
-      metrics_(*needs_.metrics),
+      servers_(needs_.others, node_.leads, is_client(), node_.random_seed()),
+      metrics_(*node_.metrics),
       lists_(std::make_shared<held_lists>(home)),
-      settling_{.datacenter = needs_.datacenter,
+      settling_{.datacenter = node_.datacenter,
                 .connect_enabled = needs_.connect_enabled,
                 .datacenters = needs_.others.datacenters,
-                .new_id = needs_.new_id,
+                .new_id = node_.new_id,
                 .random_number = [this] { return servers_.random(); },
-                .unix_now_ns = needs_.unix_now_ns,
+                .unix_now_ns = node_.unix_now_ns,
                 .acl_replication = needs_.acl_replication,
                 .bootstrap_reset = needs_.bootstrap_reset,
                 .enrollment = needs_.enrollment,
                 .prepare_registration = needs_.prepare_registration} {
-  if (is_client())
+  if (is_client()) {
+    node_.access = nullptr;  // the servers authorize what it forwards
     return;
+  }
   auto& handlers = *needs_.handlers;
   handlers.add<answerer::kv_shard>(needs_.kv_shard);
   handlers.add<answerer::catalog>(needs_.catalog);
   handlers.add<answerer::state_reader>(needs_.state_reader);
-  handlers.add<answerer::raft_peer>(needs_.raft_peer);
-  handlers.add<answerer::log>(needs_.raft_peer);
+  handlers.add<answerer::raft_peer>(node_.raft_peer);
+  handlers.add<answerer::log>(node_.raft_peer);
 }
 
 // From the gateway, from other actors of this node, and from other nodes.
@@ -61,17 +65,17 @@ void router_state::fail(const m::failure& why) {
 }
 
 std::string router_state::unresolved_token(const m::RequestContext& context) const {
-  if (own_work(context, needs_.datacenter))
+  if (own_work(context, node_.datacenter))
     return {};
   const auto& secret = presented_token(context);
-  return needs_.access->needs_resolution(secret) ? secret : std::string();
+  return node_.access->needs_resolution(secret) ? secret : std::string();
 }
 
 std::vector<std::string> router_state::other_datacenters() const {
   if (!needs_.others.datacenters)
     return {};
   auto known = needs_.others.datacenters();
-  std::erase(known, needs_.datacenter);
+  std::erase(known, node_.datacenter);
   return known;
 }
 
@@ -138,13 +142,13 @@ server_search* router_state::search_for(travelling_request& request) {
 }
 
 std::uint64_t router_state::history_of(const std::string& datacenter) const {
-  const auto found = histories_.find(datacenter.empty() ? needs_.datacenter : datacenter);
+  const auto found = histories_.find(datacenter.empty() ? node_.datacenter : datacenter);
   return found == histories_.end() ? 0 : found->second;
 }
 
 void router_state::note_history(const std::string& datacenter, std::uint64_t id) {
   if (id != 0)
-    histories_[datacenter.empty() ? needs_.datacenter : datacenter] = id;
+    histories_[datacenter.empty() ? node_.datacenter : datacenter] = id;
 }
 
 void router_state::send_away(const next_stop& to, const travelling_request& sent,
@@ -179,16 +183,8 @@ void router_state::on_cancel(const m::CancelQuery& cancel) {
 
 // -- time ------------------------------------------------------------------------------------
 
-time_point router_state::now() const {
-  return system().clock().now();
-}
-
 nanoseconds router_state::drawn(nanoseconds pause) {
   return pause * (1000 + servers_.random() % 1000) / 1000;
-}
-
-void router_state::post_after(nanoseconds pause, std::function<void()> work) {
-  home().post_after(pause, std::move(work));
 }
 
 void router_state::on_exit() {
@@ -202,13 +198,12 @@ void router_state::on_exit() {
   needs_.kv_shard = nullptr;
   needs_.catalog = nullptr;
   needs_.state_reader = nullptr;
-  needs_.raft_peer = nullptr;
   needs_.handlers = std::make_shared<handler_table>();
   needs_.others = {};
 }
 
-router_actor spawn_router(caf::actor_system& system, io_thread& home, router_needs needs) {
-  return system.spawn<router_state>(std::ref(home), std::move(needs));
+router_actor start(const node_context& node, router_needs needs) {
+  return node.own(node.system->spawn<router_state>(node, std::move(needs)));
 }
 
 }  // namespace troupe::actors::router

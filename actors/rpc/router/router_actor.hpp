@@ -10,9 +10,7 @@
 #include <utility>
 #include <vector>
 
-#include "actors/cluster_view/leadership.hpp"
 #include "actors/cluster_view/seen_state.hpp"
-#include "actors/raft_peer/interface.hpp"
 #include "actors/rpc/hold_timeout.hpp"
 #include "actors/rpc/rate_limit.hpp"
 #include "actors/rpc/router/forwarded_request.hpp"
@@ -25,9 +23,9 @@
 #include "actors/rpc/router/server_search.hpp"
 #include "actors/rpc/router/settling.hpp"
 #include "actors/rpc/router/token_resolution.hpp"
+#include "actors/runtime/node_context.hpp"
 #include "actors/runtime/relay_actor.hpp"
 #include "messages/cluster/replication.pb.h"
-#include "messages/limits.hpp"
 
 namespace troupe::actors {
 class request_limits;
@@ -39,26 +37,15 @@ namespace troupe::actors::router {
 // The actors of this node; the readers are those of the same io_thread. A client agent has none of
 // them: every request goes to a server.
 struct router_needs {
-  std::string datacenter;  // this node's
   kv_shard_actor kv_shard;
   catalog_actor catalog;
-  raft_peer_actor raft_peer;
   bool connect_enabled = true;  // else there is no certificate authority to be asked for
   state_reader_actor state_reader = {};
-  // The router adds the four above.
+  // The router adds the three above, and the raft_peer.
   std::shared_ptr<handler_table> handlers = std::make_shared<handler_table>();
   std::function<m::result<void>(m::RegisterRequest&)> prepare_registration = {};
-  seen_state* seen = &process_seen_state();
-  const leadership* leads = nullptr;  // outlives the actor; null: no server, or one that is alone
   other_servers others = {};
-  std::uint64_t random_seed = 0;
-  std::function<std::string()> new_id = {};  // of prepared queries
-  // How long a request is tried again without success.
-  nanoseconds hold_timeout = actors::hold_timeout();
   std::shared_ptr<rate_limit> calls = {};  // limits.rpc_rate; null: none
-  access_rules access = {};                // of a server; null: everybody may do everything
-  std::function<std::int64_t()> unix_now_ns = {};
-  metrics_registry* metrics = &process_metrics();
   // Where policies, roles and tokens for all datacenters are written; empty: here.
   std::string primary_datacenter = {};
   std::function<m::AclReplication()> acl_replication = {};  // how far it is; unset: there is none
@@ -80,7 +67,7 @@ struct router_needs {
 
 class router_state : public relay_actor<router_actor> {
  public:
-  router_state(caf::actor_config& config, io_thread& home, router_needs needs);
+  router_state(caf::actor_config& config, const node_context& node, router_needs needs);
 
   const char* name() const override { return "router"; }
   behavior_type make_behavior() override;
@@ -111,11 +98,9 @@ class router_state : public relay_actor<router_actor> {
   std::uint64_t history_of(const std::string& datacenter) const;
   void note_history(const std::string& datacenter, std::uint64_t id);
   void ended(std::uint64_t ticket) { elsewhere_.erase(ticket); }
-  time_point now() const;
-  nanoseconds hold_timeout() const { return needs_.hold_timeout; }
+  nanoseconds hold_timeout() const { return node_.hold_timeout; }
   // Up to twice as long, so that many that failed together do not come together.
   nanoseconds drawn(nanoseconds pause);
-  void post_after(nanoseconds pause, std::function<void()> work);
   bool has_exited() const { return has_exited_; }
 
   // -- for rules ------------------------------------------------------------------
@@ -127,10 +112,10 @@ class router_state : public relay_actor<router_actor> {
     const auto* found = needs_.handlers->find(Who);
     return found != nullptr ? caf::actor_cast<handler_actor<Who>>(*found) : handler_actor<Who>();
   }
-  bool is_client() const { return !needs_.raft_peer; }
+  bool is_client() const { return !node_.raft_peer; }
   bool is_elsewhere(const m::RequestContext& context) const {
     const auto& datacenter = context.datacenter();
-    return !datacenter.empty() && datacenter != needs_.datacenter;
+    return !datacenter.empty() && datacenter != node_.datacenter;
   }
   std::vector<std::string> other_datacenters() const;
   // The secret that the primary datacenter must resolve before the request is handled; empty: none.
@@ -194,6 +179,6 @@ class router_state : public relay_actor<router_actor> {
   bool has_exited_ = false;
 };
 
-router_actor spawn_router(caf::actor_system& system, io_thread& home, router_needs needs);
+router_actor start(const node_context& node, router_needs needs);
 
 }  // namespace troupe::actors::router

@@ -45,7 +45,7 @@ void server_search::start_round() {
   const auto interval = std::max<nanoseconds>(
       m::limits::server_probe_interval,
       m::limits::server_probe_interval_per_member * static_cast<int>(members ? members() : 0));
-  router_.post_after(interval, [this, round, alive = router_.keep_alive()] {
+  router_.after(interval, [this, round, alive = router_.keep_alive()] {
     if (round != round_)
       return;
     release_held(phase::found_none);

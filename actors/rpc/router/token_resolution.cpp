@@ -70,7 +70,7 @@ class token_watch : public std::enable_shared_from_this<token_watch> {
     constexpr int retries_max = 10;
     if (!done_ || ++retries_ > retries_max)
       return on_outage();
-    router_.post_after(pause, [self = shared_from_this()] {
+    router_.after(pause, [self = shared_from_this()] {
       if (!self->router_.has_exited())
         self->fetch(0);
     });
@@ -98,7 +98,7 @@ class token_watch : public std::enable_shared_from_this<token_watch> {
       return core.has_adopted(response.meta().cluster_id());
     };
     if (replication.empty() ||
-        !router_.needs().seen->with_core(query_.context().datacenter(), is_adopted))
+        !router_.own_node().seen->with_core(query_.context().datacenter(), is_adopted))
       return on_outage();
     auto probe = query_;
     probe.clear_options();
@@ -178,7 +178,7 @@ class token_watch : public std::enable_shared_from_this<token_watch> {
   }
 
   void fetch_later(milliseconds pause, std::uint64_t after) {
-    router_.post_after(router_.drawn(pause), [self = shared_from_this(), after] {
+    router_.after(router_.drawn(pause), [self = shared_from_this(), after] {
       if (!self->router_.has_exited() && self->options_.tokens->holds(self->lease_))
         self->fetch(after);
     });

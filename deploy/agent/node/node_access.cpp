@@ -85,9 +85,7 @@ messages::result<void> node_security::start_access() {
 
 // Where policies, roles and tokens are written in another datacenter.
 void rpc_actors::give_access(actors::router::router_needs& needs, actors::io_thread& home) {
-  needs.access = security.access;
   needs.allow_tokenless_agents = config.acl.allow_tokenless_agents;
-  needs.unix_now_ns = actors::unix_now_ns;
   needs.ask_outside = actors::make_outside_client(home.context(), auth_documents);
   if (!config.data_dir.empty())
     needs.bootstrap_reset = [file = std::filesystem::path(config.data_dir) /

@@ -119,20 +119,16 @@ void rpc_actors::start_routers() {
   const auto lookups = actors::lookup::start(host.context);
   const auto signing = std::make_shared<actors::signing_limit>();
   for (std::size_t i = 0; i < host.threads.size(); ++i) {
+    const auto context = host.context.on(*host.threads[i]);
     actors::router::router_needs needs;
-    needs.datacenter = config.datacenter;
     needs.connect_enabled = config.connect.enabled;
     needs.others = other_servers();
-    needs.random_seed = actors::random_seed();
-    needs.new_id = random_uuid;
     needs.calls = calls;
     needs.handlers = host.handlers[i];
     if (config.server) {
       needs.kv_shard = server.readers[i].kv_shard;
       needs.catalog = server.readers[i].catalog;
       needs.state_reader = server.readers[i].state_reader;
-      needs.raft_peer = server.raft.peer;
-      needs.leads = &view.leads;
       needs.limits = limits;
       needs.searches_for_relays = i == 0;
       needs.signing = signing;
@@ -153,14 +149,12 @@ void rpc_actors::start_routers() {
     } else {
       needs.agent_token = [own = security.tokens] { return own_token(*own); };
     }
-    routers.push_back(
-        host.own(actors::router::spawn_router(*host.system, *host.threads[i], needs)));
+    routers.push_back(actors::router::start(context, needs));
     if (config.server)
       server.readers[i].attach(routers.back());
     needs.others.ever_knew_any = {};
     own_routers.push_back(config.server ? routers.back()
-                                        : host.own(actors::router::spawn_router(
-                                              *host.system, *host.threads[i], std::move(needs))));
+                                        : actors::router::start(context, std::move(needs)));
   }
   caf::anon_send(lookups, routers.front());
   host.context.router = routers.front();

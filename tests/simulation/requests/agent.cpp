@@ -89,7 +89,7 @@ void agent::start_raft() {
                                   nullptr},
       actors::tokens::server_acl_options{
           .is_state_complete = [this] { return leads.is_complete(); }, .server = &leads});
-  access_ = node_.access = access;
+  node_.access = access;
   node_.state = &storage_.machine->state();
   node_.leads = &leads;
   node_.watchers = &watchers_;
@@ -128,11 +128,7 @@ void agent::start_routers() {
   for (std::size_t i = 0; i < process::io_threads; ++i) {
     actors::router::router_needs needs;
     needs.handlers = handlers_[i];
-    needs.datacenter = datacenter();
-    needs.seen = seen.get();
-    needs.random_seed = actors::random_seed();
-    needs.new_id = random_id;
-    needs.unix_now_ns = actors::unix_now_ns;
+
     needs.others.find = [this](const std::string& id) {
       const auto found = links_->find({id});
       return found ? std::optional(found->router) : std::nullopt;
@@ -149,9 +145,9 @@ void agent::start_routers() {
       start_readers(running.thread(i), needs);
       continue;
     }
-    // The second is for the agent's own requests, and has the same seed.
+    // The second is for the agent's own requests.
     for (int each = 0; each < 2; ++each)
-      routers_.push_back(actors::router::spawn_router(running.actors(), running.thread(i), needs));
+      routers_.push_back(actors::router::start(node_.on(running.thread(i)), needs));
   }
 }
 
@@ -160,10 +156,7 @@ void agent::start_readers(actors::io_thread& home, actors::router::router_needs&
   needs.kv_shard = readers.kv_shard;
   needs.catalog = readers.catalog;
   needs.state_reader = readers.state_reader;
-  needs.raft_peer = raft_.peer;
-  needs.leads = &leads;
-  needs.access = access_;
-  routers_.push_back(actors::router::spawn_router(running.actors(), home, needs));
+  routers_.push_back(actors::router::start(node_.on(home), needs));
   readers.attach(routers_.back());
 }
 

@@ -64,7 +64,6 @@ class agent {
   actors::raft::raft_group raft_;
   actors::key_watchers watchers_;
   actors::key_watchers catalog_followers_;
-  actors::access_rules access_;
   std::shared_ptr<actors::link::link_directory> links_ =
       std::make_shared<actors::link::link_directory>();
   std::vector<std::shared_ptr<actors::router::handler_table>> handlers_;

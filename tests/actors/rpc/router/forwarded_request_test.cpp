@@ -17,6 +17,7 @@
 #include "actors/runtime/errors.hpp"
 #include "messages/command.pb.h"
 #include "tests/support/played_actor.hpp"
+#include "tests/support/played_raft_peer.hpp"
 
 namespace troupe::actors::router::forwarded_request_cases {
 namespace {
@@ -117,26 +118,28 @@ class router_among_others : public testing::Test {
   }
 
   void start_client() {
+    node_context node{&system_, &home_};
     router_needs needs;
-    needs.datacenter = "dc1";
+    node.datacenter = "dc1";
     needs.others = others();
-    needs.random_seed = 7;
-    router_ = spawn_router(system_, home_, std::move(needs));
+    node.random_seed = [] { return 7; };
+    router_ = router::start(node, std::move(needs));
   }
   void start_follower_of(const std::string& leader) {
     leads_.leader_is(leader);
+    node_context node{&system_, &home_};
     router_needs needs;
-    needs.datacenter = "dc1";
-    needs.raft_peer = system_.spawn([] {
+    node.datacenter = "dc1";
+    node.raft_peer = tests::as_raft_peer(system_.spawn([] {
       return tests::played<raft_peer_actor>([](const m::Propose&) {
         m::CommandResult own;
         own.set_index(77);
         return own;
       });
-    });
-    needs.leads = &leads_;
+    }));
+    node.leads = &leads_;
     needs.others = others();
-    router_ = spawn_router(system_, home_, std::move(needs));
+    router_ = router::start(node, std::move(needs));
   }
 
   template <class Reply, class Request>

@@ -20,6 +20,7 @@
 #include "messages/catalog/catalog.pb.h"
 #include "messages/limits.hpp"
 #include "tests/support/played_actor.hpp"
+#include "tests/support/played_raft_peer.hpp"
 #include "tests/support/virtual_system.hpp"
 
 namespace troupe::actors::router::returning_server_cases {
@@ -66,17 +67,18 @@ class returning_server : public testing::Test {
     near_.refusal = {errc::not_sent, "connection refused"};
     for (auto* server : {&near_, &far_})
       server->router = world_.system.spawn(behavior_of, server);
+    node_context node{&world_.system, &home_};
     router_needs needs;
-    needs.datacenter = "dc2";
-    needs.leads = &leads_;
-    needs.raft_peer = world_.system.spawn([] {
+    node.datacenter = "dc2";
+    node.leads = &leads_;
+    node.raft_peer = tests::as_raft_peer(world_.system.spawn([] {
       return tests::played<raft_peer_actor>(
           [](const m::ReadIndexQuery&) { return m::ReadIndexReply(); });
-    });
+    }));
     needs.others.find = [this](const auto& id) { return (id == "near" ? near_ : far_).router; };
     needs.others.ids = [] { return std::vector<std::string>{"near"}; };
     needs.others.of = [](const auto&) { return std::vector<std::string>{"near", "far"}; };
-    router_ = spawn_router(world_.system, home_, std::move(needs));
+    router_ = router::start(node, std::move(needs));
   }
   ~returning_server() override {
     for (const auto& router : {router_, near_.router, far_.router})

@@ -11,6 +11,7 @@
 #include "actors/wan_federator/requests.hpp"
 #include "messages/command.pb.h"
 #include "tests/support/played_actor.hpp"
+#include "tests/support/played_raft_peer.hpp"
 
 namespace troupe::actors::router::router_actor_cases {
 namespace {
@@ -39,9 +40,11 @@ class router_on_a_thread : public testing::Test {
  protected:
   router_on_a_thread() : system_(config_), self_(system_), home_(system_) {
     home_.start();
-    router_ = spawn_router(
-        system_, home_,
-        {"dc1", system_.spawn(marked_kv_shard), catalog_actor(), system_.spawn(marked_raft_peer)});
+    router_ = router::start({.system = &system_,
+                             .thread = &home_,
+                             .datacenter = "dc1",
+                             .raft_peer = tests::as_raft_peer(system_.spawn(marked_raft_peer))},
+                            {system_.spawn(marked_kv_shard), catalog_actor()});
   }
   ~router_on_a_thread() override {
     self_->send_exit(router_, caf::exit_reason::user_shutdown);

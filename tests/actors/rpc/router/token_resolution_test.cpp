@@ -14,6 +14,7 @@
 #include "actors/acl/requests.hpp"
 #include "actors/rpc/router/router_actor.hpp"
 #include "tests/support/played_actor.hpp"
+#include "tests/support/played_raft_peer.hpp"
 #include "tests/support/virtual_system.hpp"
 
 namespace troupe::actors::router::token_resolution_cases {
@@ -40,18 +41,19 @@ class joining_secondary : public testing::Test {
         return response;
       });
     });
+    node_context node{&world_.system, &home_};
     router_needs needs;
-    needs.datacenter = "dc2";
-    needs.leads = &server_;
+    node.datacenter = "dc2";
+    node.leads = &server_;
     // It makes this a server's router, and gets no message.
-    needs.raft_peer = caf::actor_cast<decltype(needs.raft_peer)>(primary_);
+    node.raft_peer = tests::as_raft_peer(primary_);
     needs.others.find = [this](const std::string& /*id*/) { return std::optional(primary_); };
     needs.others.ids = [] { return std::vector<std::string>(); };
     needs.others.ever_knew_any = [] { return true; };
     needs.others.of = [this](const std::string& /*datacenter*/) {
       return unknown_lookups_-- > 0 ? std::nullopt : std::optional(std::vector<std::string>{"a"});
     };
-    router_ = spawn_router(world_.system, home_, std::move(needs));
+    router_ = router::start(node, std::move(needs));
     auto& router = dynamic_cast<router_state&>(*caf::actor_cast<caf::abstract_actor*>(router_));
     world_.run();
     resolve_token(router, {.tokens = tokens_}, "dc1", "secret",

@@ -48,8 +48,9 @@ class waiting_elsewhere : public testing::Test {
     start_router();
   }
   void start_router() {
+    node_context node{&world_.system, &home_};
     router_needs needs;
-    needs.datacenter = "dc1";
+    node.datacenter = "dc1";
     needs.others = {.find =
                         [this](const std::string& id) {
                           return id.empty() ? std::nullopt : std::optional(server_);
@@ -58,7 +59,7 @@ class waiting_elsewhere : public testing::Test {
                     .ever_knew_any = [this] { return ever_knew_any_; },
                     .of = {},
                     .datacenters = {}};
-    router_ = spawn_router(world_.system, home_, std::move(needs));
+    router_ = router::start(node, std::move(needs));
   }
   ~waiting_elsewhere() override {
     caf::anon_send_exit(router_, caf::exit_reason::user_shutdown);
