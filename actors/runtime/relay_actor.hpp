@@ -73,18 +73,16 @@ class relay_actor : public io_actor<Handle> {
 };
 
 // Wraps messages and forwards them on the sender's thread, which saves a hop.
-class wrapping_actor : public caf::event_based_actor {
+class wrapping_actor : public actor_of<caf::actor> {
  public:
-  wrapping_actor(caf::actor_config& config, caf::actor target)
-      : caf::event_based_actor(config), target_(std::move(target)) {
-    exceptions_are_fatal(*this);
-  }
+  wrapping_actor(caf::actor_config& config, node_context node, caf::actor target)
+      : actor_base(config, std::move(node)), target_(std::move(target)) {}
 
-  using caf::event_based_actor::enqueue;
+  using actor_base::enqueue;
   void enqueue(caf::mailbox_element_ptr message, caf::execution_unit* host) final {
     auto wrapped = wrap(envelope(*message));
     if (wrapped.empty())
-      return caf::event_based_actor::enqueue(std::move(message), host);
+      return actor_base::enqueue(std::move(message), host);
     target_->enqueue(caf::make_mailbox_element(std::move(message->sender), message->mid,
                                                std::move(message->stages), std::move(wrapped)),
                      host);

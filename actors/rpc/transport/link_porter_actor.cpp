@@ -147,13 +147,13 @@ void link_porter::open(inbound_number number, connected accepted) {
   made.since = now();
   made.peer.node = identity_of(peer, stream->peer().names, needs_.options.certificates);
   made.origin = "node:" + peer.node() +
-                (peer.datacenter() == needs_.datacenter ? "" : "." + peer.datacenter());
-  made.peer.is_remote = peer.datacenter() != needs_.datacenter;
+                (peer.datacenter() == node_.datacenter ? "" : "." + peer.datacenter());
+  made.peer.is_remote = peer.datacenter() != node_.datacenter;
   if (!made.peer.is_remote && !peer.enrolls())
     made.claim = {peer.node(), peer.node_id(), peer.gossip_address()};
   made.peer.proven_names = stream->peer().names;
   made.peer.only_enrolls = peer.enrolls();
-  made.may_reach_raft = peer.server() && !peer.enrolls() && peer.datacenter() == needs_.datacenter;
+  made.may_reach_raft = peer.server() && !peer.enrolls() && peer.datacenter() == node_.datacenter;
   made.only_carries_raft = made.may_reach_raft && peer.process().ends_with(raft_suffix);
   if (runs_consul)
     made.channel = needs_.options.consul->accept(home(), std::move(stream));
@@ -167,8 +167,8 @@ void link_porter::open(inbound_number number, connected accepted) {
        [this, number, keep] { on_progress(number); }});
   if (is_draining_)
     drain(made);
-  if (!std::exchange(sweep_is_due_, true))
-    sweep_later();
+  sweep_timer_.fire_within(
+      std::min(needs_.options.greeting_timeout, needs_.options.inbound_silence_max));
 }
 
 // Nobody waits any more for what it has asked.
@@ -187,20 +187,29 @@ void link_porter::end(inbound_number number) {
 void link_porter::cancel(std::uint64_t query) {
   m::CancelQuery forget;
   forget.set_ticket(query);
-  if (needs_.router)
-    send(needs_.router, forget);
+  if (node_.router)
+    send(node_.router, forget);
 }
 
 // Ends those that have said nothing for too long; the other side pings while it needs them.
 void link_porter::sweep() {
   const auto at = now();
+  auto next = at + needs_.options.inbound_silence_max;  // for one that is first heard from now on
   std::vector<inbound_number> silent;
-  for (const auto& [number, each] : connections_)
-    if (each.heard ? at - *each.heard > needs_.options.inbound_silence_max
-                   : at - each.since > needs_.options.greeting_timeout)
+  for (const auto& [number, each] : connections_) {
+    const auto ends = each.heard ? *each.heard + needs_.options.inbound_silence_max
+                                 : each.since + needs_.options.greeting_timeout;
+    if (ends < at)
       silent.push_back(number);
+    else
+      next = std::min(next, ends);
+  }
   for (const auto number : silent)
     end(number);
+  const auto count = static_cast<std::int64_t>(connections_.size());
+  if (count > 0)
+    sweep_timer_.fire_by(
+        std::max(next, at + std::max(sweep_interval, sweep_interval_per_connection * count)));
 }
 
 bool link_porter::is_revoked(connection& from) const {
@@ -209,18 +218,6 @@ bool link_porter::is_revoked(connection& from) const {
   const auto generation = needs_.options.acl_generation();
   return std::exchange(from.checked_in, generation) != generation &&
          needs_.options.is_revoked(from.peer.node);
-}
-
-void link_porter::sweep_later() {
-  const auto interval =
-      std::max(sweep_interval,
-               sweep_interval_per_connection * static_cast<std::int64_t>(connections_.size()));
-  home().post_after(interval, [this, keep = caf::strong_actor_ptr(ctrl())] {
-    sweep();
-    sweep_is_due_ = !connections_.empty();
-    if (sweep_is_due_)
-      sweep_later();
-  });
 }
 
 // -- requests -------------------------------------------------------------------------
@@ -302,7 +299,7 @@ m::result<void> link_porter::check_standing(const connection& from, const m::Lin
   auto& message = m::mutable_protobuf_in(content);
   if (!from.holder.empty() && is_node_write(*type, message))
     return node_conflict_failure(from.holder);
-  return check_history(*needs_.options.server, needs_.datacenter, seen, *type, message);
+  return check_history(*needs_.options.server, node_.datacenter, seen, *type, message);
 }
 
 // One large frame can take longer than either side tolerates silence.
@@ -350,8 +347,8 @@ void link_porter::unpack(inbound_number number, const m::LinkRequest& request,
     if (auto admitted = admit_from_link(*needs_.limits, *kind, content, now()); !admitted)
       return refuse(number, request.ticket(), admitted.error());
   }
-  const auto to = request.for_raft_peer() ? caf::actor_cast<caf::strong_actor_ptr>(needs_.raft_peer)
-                                          : caf::actor_cast<caf::strong_actor_ptr>(needs_.router);
+  const auto to = request.for_raft_peer() ? caf::actor_cast<caf::strong_actor_ptr>(node_.raft_peer)
+                                          : caf::actor_cast<caf::strong_actor_ptr>(node_.router);
   if (!to)
     return refuse(number, request.ticket(), not_ready());
   if (const auto standing = check_standing(from, request, seen, content); !standing)
@@ -369,7 +366,7 @@ void link_porter::unpack(inbound_number number, const m::LinkRequest& request,
   from.under_way.insert(id);
   if (request.for_raft_peer())
     return relay(to, id, std::move(content));
-  auto arriving = classify(*kind, content, needs_.datacenter);
+  auto arriving = classify(*kind, content, node_.datacenter);
   arriving.origin = from.origin;
   arriving.bytes = request.content().size();
   auto& entered = under_way_.at(id);
@@ -388,7 +385,7 @@ void link_porter::on_admission(std::uint64_t id, bool may_run) {
   if (request.query != 0)
     connections_.at(request.by).unadmitted.erase(request.query);
   if (may_run)
-    return relay(needs_.router, id, std::move(request.content));
+    return relay(node_.router, id, std::move(request.content));
   refuse_unadmitted(id, admission::shed_failure(classify(*request.kind, request.content).kind));
 }
 
@@ -545,10 +542,6 @@ void link_porter::dispatch(connection& to) {
     m::LinkFrame().Swap(&to.parcel);
   to.parcel.Clear();
   to.parcel_bytes = to.confirmations = to.confirmed_bytes = to.unacknowledged_bytes = 0;
-}
-
-time_point link_porter::now() const {
-  return const_cast<link_porter*>(this)->clock().now();
 }
 
 void link_porter::on_exit() {

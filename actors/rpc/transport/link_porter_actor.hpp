@@ -47,22 +47,18 @@ struct served_counts {
 
 struct link_porter_needs {
   link_options options;
-  // Null: none of that kind here.
-  router_actor router;
-  raft_peer_actor raft_peer;
-  std::string datacenter;  // this node's; no server of another one speaks to its raft_peer
   std::shared_ptr<request_limits> limits;            // of what the router is asked; null: none
   std::shared_ptr<const served_counts> counts = {};  // null: nobody connects
   // On the porter's thread.
   std::function<void(inbound_number)> on_end;
 };
 
-class link_porter : public relay_actor<untyped_actor> {
+class link_porter : public relay_actor<caf::actor> {
  public:
-  link_porter(caf::actor_config& config, io_thread& home, link_porter_needs needs)
-      : relay_actor(config, home),
+  link_porter(caf::actor_config& config, const node_context& node, link_porter_needs needs)
+      : relay_actor(config, node),
         needs_(std::move(needs)),
-        admission_(std::make_shared<admission::admission_queue>(home)) {}
+        admission_(std::make_shared<admission::admission_queue>(*node.thread)) {}
 
   caf::behavior make_behavior() override;
   bool intercept(envelope message) override;
@@ -140,15 +136,13 @@ class link_porter : public relay_actor<untyped_actor> {
   bool is_revoked(connection& from) const;
   bool drain(connection& one);
   void sweep();
-  void sweep_later();
-  time_point now() const;
 
   link_porter_needs needs_;
   std::shared_ptr<admission::admission_queue> admission_;
   std::map<inbound_number, connection> connections_;
   std::unordered_map<std::uint64_t, asked> under_way_;  // by the id of the request made here
 
-  bool sweep_is_due_ = false;
+  timer sweep_timer_{*this, [this] { sweep(); }};
   bool is_draining_ = false;
   std::atomic<bool> is_drained_ = false;
 };

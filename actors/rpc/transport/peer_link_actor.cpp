@@ -19,7 +19,6 @@
 #include "actors/runtime/cancelled.hpp"
 #include "actors/runtime/errors.hpp"
 #include "actors/runtime/isolation.hpp"
-#include "actors/runtime/next_tick.hpp"
 #include "actors/telemetry/log.hpp"
 #include "messages/go_compat/go_quote.hpp"
 #include "messages/limit_reached.hpp"
@@ -43,10 +42,10 @@ constexpr std::uint64_t one_way_tickets = std::uint64_t{1} << 63;
 
 }  // namespace
 
-peer_link::peer_link(caf::actor_config& config, io_thread& home, peer_link_needs needs)
-    : relay_actor(config, home),
+peer_link::peer_link(caf::actor_config& config, const node_context& node, peer_link_needs needs)
+    : relay_actor(config, node),
       needs_(std::move(needs)),
-      random_(needs_.random_seed),
+      random_(node.random_seed()),
       core_(needs_.options.core, random_),
       window_(needs_.options.window),
       one_way_(needs_.options.one_way) {}
@@ -494,10 +493,6 @@ failure peer_link::unreachable() const {
 
 // -- time --------------------------------------------------------------------------------------
 
-time_point peer_link::now() const {
-  return const_cast<peer_link*>(this)->clock().now();
-}
-
 void peer_link::sweep() {
   const auto at = now();
   for (auto& [ticket, held] : window_.expire(at - path_allowance_)) {
@@ -591,9 +586,8 @@ m::LinkStatus peer_link::status() const {
   return status;
 }
 
-spawned_connection spawn_peer_link(caf::actor_system& system, io_thread& home,
-                                   peer_link_needs needs) {
-  const caf::actor actor = system.spawn<peer_link>(std::ref(home), std::move(needs));
+spawned_connection spawn_peer_link(const node_context& node, peer_link_needs needs) {
+  const caf::actor actor = node.system->spawn<peer_link>(node, std::move(needs));
   return {actor, static_cast<peer_link*>(caf::actor_cast<caf::abstract_actor*>(actor))};
 }
 

@@ -35,11 +35,6 @@
 
 namespace troupe::actors::link {
 
-// For io_actor: an actor that is not typed.
-struct untyped_actor {
-  using base = caf::event_based_actor;
-};
-
 struct peer_link_needs;
 
 // How a link reaches a server that speaks another protocol. Its channel translates frames.
@@ -100,7 +95,6 @@ struct peer_link_needs {
   m::KnownServer server;
   m::LinkGreeting own;
   std::string own_address;  // to dial from
-  std::uint64_t random_seed = 0;
   std::function<decltype(link::dial)> dial = link::dial;
   // Whether a troupe server of the datacenter may be running.
   std::function<bool()> has_troupe_server = nullptr;
@@ -109,9 +103,9 @@ struct peer_link_needs {
   dial_plan plan() const;
 };
 
-class peer_link : public relay_actor<untyped_actor>, public server_connection {
+class peer_link : public relay_actor<caf::actor>, public server_connection {
  public:
-  peer_link(caf::actor_config& config, io_thread& home, peer_link_needs needs);
+  peer_link(caf::actor_config& config, const node_context& node, peer_link_needs needs);
 
   caf::behavior make_behavior() override;
   bool intercept(envelope message) override;
@@ -179,7 +173,6 @@ class peer_link : public relay_actor<untyped_actor>, public server_connection {
   void carry_out();
   void arm_timer();
   messages::failure unreachable() const;
-  time_point now() const;
 
   peer_link_needs needs_;
   prng random_;
@@ -207,7 +200,6 @@ class peer_link : public relay_actor<untyped_actor>, public server_connection {
   bool closed_ = false;
 };
 
-spawned_connection spawn_peer_link(caf::actor_system& system, io_thread& home,
-                                   peer_link_needs needs);
+spawned_connection spawn_peer_link(const node_context& node, peer_link_needs needs);
 
 }  // namespace troupe::actors::link

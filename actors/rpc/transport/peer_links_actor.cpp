@@ -50,12 +50,12 @@ bool is_enrolled_client(const net::peer_identity& peer) {
 
 }  // namespace
 
-peer_links::peer_links(caf::actor_config& config, io_thread& home, peer_links_needs needs)
-    : io_actor(config, home), needs_(std::move(needs)), random_(needs_.random_seed) {
+peer_links::peer_links(caf::actor_config& config, const node_context& node, peer_links_needs needs)
+    : io_actor(config, node), needs_(std::move(needs)) {
   needs_.own.set_protocol(link_protocol);
   needs_.own.set_oldest_protocol(link_protocol_oldest);
   needs_.own.set_process(needs_.own.node_id() + "/" + std::to_string(::getpid()) + "/" +
-                         std::to_string(random_()));
+                         std::to_string(node.random_seed()));
 }
 
 peer_links::behavior_type peer_links::make_behavior() {
@@ -74,7 +74,7 @@ peer_links::behavior_type peer_links::make_behavior() {
 result<std::optional<std::uint16_t>> peer_links::open() {
   const bool listens = !needs_.listen.address.empty();
   if (listens || needs_.own.server())
-    counts_ = std::make_shared<served_counts>(*needs_.metrics);
+    counts_ = std::make_shared<served_counts>(*node_.metrics);
   greeter_needs greeting;
   for (std::size_t i = 0; needs_.reserves_last_router && i + 1 < needs_.routers.size(); ++i)
     greeting.handshake_threads.push_back(&needs_.routers[i].home->context());
@@ -106,9 +106,6 @@ void peer_links::make_porters() {
   for (auto& one : std::exchange(needs_.routers, {})) {
     link_porter_needs needs;
     needs.options = needs_.options;
-    needs.router = std::move(one.router);
-    needs.raft_peer = needs_.raft_peer;
-    needs.datacenter = needs_.own.datacenter();
     needs.limits = needs_.limits;
     needs.counts = counts_;
     needs.on_end = [this, &thread = home(),
@@ -116,7 +113,9 @@ void peer_links::make_porters() {
       thread.post([this, keep, number] { forget(number); });
     };
     porter made;
-    made.actor = system().spawn<link_porter>(std::ref(*one.home), std::move(needs));
+    auto context = node_.on(*one.home);
+    context.router = std::move(one.router);
+    made.actor = system().spawn<link_porter>(context, std::move(needs));
     made.direct = static_cast<link_porter*>(caf::actor_cast<caf::abstract_actor*>(made.actor));
     monitor(made.actor);
     ++children_;
@@ -159,7 +158,6 @@ void peer_links::end_link(const linked& one) {
 }
 
 void peer_links::on_exit() {
-  needs_.raft_peer = nullptr;
   needs_.directory = nullptr;
 }
 
@@ -208,7 +206,7 @@ peer_links::linked peer_links::make_link(const m::KnownServer& server) {
   if (needs_.own.server())
     made.links.push_back(spawn_link(server, raft_suffix));
   made.raft_front =
-      caf::actor_cast<distant_raft_peer_actor>(spawn_raft_front(system(), made.links.back().actor));
+      caf::actor_cast<distant_raft_peer_actor>(spawn_raft_front(node_, made.links.back().actor));
   monitor(made.raft_front);
   ++children_;
   return made;
@@ -225,7 +223,6 @@ spawned_connection peer_links::spawn_link(const m::KnownServer& server,
   link.own = needs_.own;
   link.own.mutable_process()->append(process_suffix);
   link.own_address = needs_.dial_from;
-  link.random_seed = random_();
   // This actor outlives its links, on the same thread.
   link.has_troupe_server = [this, datacenter = server.datacenter()] {
     return std::ranges::any_of(links_, [&](const auto& one) {
@@ -234,7 +231,7 @@ spawned_connection peer_links::spawn_link(const m::KnownServer& server,
       return known.datacenter() == datacenter && !other.is_unreachable() && !known.runs_consul();
     });
   };
-  auto made = needs_.connect(system(), home(), std::move(link));
+  auto made = needs_.connect(node_, std::move(link));
   monitor(made.actor);
   ++children_;
   return made;
@@ -376,14 +373,13 @@ void peer_links::on_connected(connected&& made) {
   }
 }
 
-result<node_links> spawn_peer_links(caf::actor_system& system, io_thread& home,
-                                    peer_links_needs needs) {
+result<node_links> start(const node_context& node, peer_links_needs needs) {
   node_links made;
-  made.actor = system.spawn<peer_links>(std::ref(home), std::move(needs));
+  made.actor = node.own(node.system->spawn<peer_links>(node, std::move(needs)));
   auto* direct = static_cast<peer_links*>(caf::actor_cast<caf::abstract_actor*>(made.actor));
   // The listener's state belongs to the thread.
   std::promise<result<std::optional<std::uint16_t>>> opened;
-  home.post([&] { opened.set_value(direct->open()); });
+  node.thread->post([&] { opened.set_value(direct->open()); });
   auto port = opened.get_future().get();
   if (!port) {
     caf::anon_send_exit(made.actor, caf::exit_reason::user_shutdown);

@@ -15,6 +15,7 @@
 
 #include "actors/rpc/transport/link_porter_actor.hpp"
 #include "actors/rpc/transport/peer_link_actor.hpp"
+#include "actors/runtime/node_context.hpp"
 #include "actors/runtime/outside.hpp"
 #include "actors/telemetry/log_limit.hpp"
 
@@ -40,16 +41,13 @@ struct peer_links_needs {
   std::shared_ptr<link_directory> directory;
   std::vector<served_router> routers;           // of this node, for requests of others; may be none
   bool reserves_last_router = false;            // its thread serves only this datacenter's servers
-  raft_peer_actor raft_peer;                    // null: not a server
   std::shared_ptr<request_limits> limits = {};  // of what other nodes ask the routers
-  std::uint64_t random_seed = 0;
-  metrics_registry* metrics = &process_metrics();
   std::function<decltype(spawn_peer_link)> connect = spawn_peer_link;  // for each server
 };
 
 class peer_links : public io_actor<peer_links_actor> {
  public:
-  peer_links(caf::actor_config& config, io_thread& home, peer_links_needs needs);
+  peer_links(caf::actor_config& config, const node_context& node, peer_links_needs needs);
 
   behavior_type make_behavior() override;
   const char* name() const override { return "peer_links"; }
@@ -96,7 +94,6 @@ class peer_links : public io_actor<peer_links_actor> {
   void forget(inbound_number number);
 
   peer_links_needs needs_;
-  prng random_;
   time_point started_ = steady_now();
   std::shared_ptr<const served_counts> counts_;
   std::vector<porter> porters_;
@@ -125,7 +122,6 @@ struct node_links {
 };
 
 // Fails with errc::io where the port is taken. The thread runs; waits for it.
-messages::result<node_links> spawn_peer_links(caf::actor_system& system, io_thread& home,
-                                              peer_links_needs needs);
+messages::result<node_links> start(const node_context& node, peer_links_needs needs);
 
 }  // namespace troupe::actors::link

@@ -28,8 +28,8 @@ class raft_front : public wrapping_actor {
 
 }  // namespace
 
-caf::actor spawn_raft_front(caf::actor_system& system, const caf::actor& link) {
-  return system.spawn<raft_front, caf::hidden>(link);
+caf::actor spawn_raft_front(const node_context& node, const caf::actor& link) {
+  return node.system->spawn<raft_front, caf::hidden>(node, link);
 }
 
 }  // namespace troupe::actors::link

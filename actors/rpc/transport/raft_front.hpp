@@ -5,6 +5,8 @@
 #include <caf/allowed_unsafe_message_type.hpp>
 #include <caf/message.hpp>
 
+#include "actors/runtime/node_context.hpp"
+
 namespace troupe::actors::link {
 
 // A message for the raft_peer that the router would take as well.
@@ -12,7 +14,7 @@ struct for_raft_peer {
   caf::message content;
 };
 
-caf::actor spawn_raft_front(caf::actor_system& system, const caf::actor& link);
+caf::actor spawn_raft_front(const node_context& node, const caf::actor& link);
 
 }  // namespace troupe::actors::link
 

@@ -180,7 +180,6 @@ result<void> rpc_actors::start_links() {
     needs.routers.push_back({host.threads[i].get(), routers[i]});
   needs.routers.push_back({host.control_thread.get(), routers.back()});
   needs.reserves_last_router = true;
-  needs.raft_peer = server.raft.peer;
   if (config.server)
     needs.limits = limits;
   needs.options.request_timeout = config.limits.rpc_client_timeout;
@@ -193,7 +192,6 @@ result<void> rpc_actors::start_links() {
     needs.options.pool_members = members.counter();
     needs.options.on_replaced = actors::servers::make_rejoiner(host.context);
   }
-  needs.random_seed = actors::random_seed();
   track_seen_state(needs.options);
   security.seal_links(needs.options);
   security.identify_peers(needs.options);
@@ -204,11 +202,10 @@ result<void> rpc_actors::start_links() {
   needs.options.consul = actors::consul::make_protocol(
       consul_client_of(config), needs.options.stream_to != nullptr,
       [rejected = security.is_rejected_by_consul](bool is_accepted) { *rejected = !is_accepted; });
-  auto opened =
-      actors::link::spawn_peer_links(*host.system, *host.control_thread, std::move(needs));
+  auto opened = actors::link::start(host.context.on(*host.control_thread), std::move(needs));
   if (!opened)
     return opened.error();
-  links = host.own(opened->actor);
+  links = opened->actor;
   start_server_keeper();
   return {};
 }

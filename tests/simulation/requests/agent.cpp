@@ -170,21 +170,18 @@ void agent::start_links(network& net) {
   for (std::size_t i = 0; is_server() && i <= process::io_threads; ++i)
     needs.routers.push_back({&running.thread(i), routers_[std::min(i, routers_.size() - 1)]});
   needs.reserves_last_router = true;
-  needs.raft_peer = raft_.peer;
-  needs.random_seed = actors::random_seed();
   needs.options.seen = seen.get();
   needs.options.request_timeout = std::chrono::minutes{1};
   needs.options.greeting_timeout = std::chrono::seconds{10};
   needs.options.server = is_server() ? &leads : nullptr;
-  needs.connect = [&net, at = at_](auto& system, auto& home, actors::link::peer_link_needs link) {
+  needs.connect = [&net, at = at_](const auto& node, actors::link::peer_link_needs link) {
     link.dial = [&net, at](auto& /*io*/, const auto& plan, auto done) {
       net.dial(at, plan, std::move(done));
     };
-    return actors::link::spawn_peer_link(system, home, std::move(link));
+    return actors::link::spawn_peer_link(node, std::move(link));
   };
-  const auto links = running.actors().spawn<actors::link::peer_links>(
-      std::ref(running.control_thread()), std::move(needs));
-  others_.push_back(caf::actor_cast<caf::actor>(links));
+  const auto links = node_.own(running.actors().spawn<actors::link::peer_links>(
+      node_.on(running.control_thread()), std::move(needs)));
   auto& acceptor =
       *static_cast<actors::link::peer_links*>(caf::actor_cast<caf::abstract_actor*>(links));
   checked(world_, acceptor.open());

@@ -14,6 +14,7 @@
 
 #include "actors/cluster/requests.hpp"
 #include "actors/rpc/writes.hpp"
+#include "tests/support/played_raft_peer.hpp"
 
 namespace troupe::tests {
 
@@ -114,9 +115,12 @@ test_node::test_node(test_node_options options)
     needs.listen = {"127.0.0.1", options_.port};
   needs.directory = directory_;
   needs.routers = {{home_.get(), caf::actor_cast<actors::router_actor>(router_)}};
-  needs.raft_peer = caf::actor_cast<actors::raft_peer_actor>(raft_peer_);
-  needs.random_seed = 4711;
-  auto spawned = link::spawn_peer_links(*system_, *home_, std::move(needs));
+  auto spawned = link::start({.system = &*system_,
+                              .thread = home_.get(),
+                              .datacenter = "dc1",
+                              .random_seed = [] { return 4711; },
+                              .raft_peer = tests::as_raft_peer(raft_peer_)},
+                             std::move(needs));
   m::ensure(spawned.has_value());
   links_ = *spawned;
 }
