@@ -40,8 +40,6 @@ using request_cache_actor =
                      caf::replies_to<m::ServiceConfigQuery>::with<m::ServiceConfigEntries>,
                      caf::replies_to<m::IntentionMatchQuery>::with<m::IntentionMatches>,
                      // From the gateway: whoever waits with this ticket is gone.
-                     caf::reacts_to<m::CancelQuery>,
-                     // INTERNAL: the core's next deadline has come.
-                     caf::reacts_to<m::CacheTick>>;
+                     caf::reacts_to<m::CancelQuery>>;
 
 }  // namespace troupe::actors

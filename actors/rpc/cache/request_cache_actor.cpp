@@ -14,7 +14,6 @@
 #include "actors/rpc/results/checks_digest.hpp"
 #include "actors/runtime/cancelled.hpp"
 #include "actors/runtime/errors.hpp"
-#include "actors/runtime/next_tick.hpp"
 #include "messages/limits/freshness.hpp"
 #include "messages/peering/peer_of.hpp"
 
@@ -41,8 +40,8 @@ void mark(m::QueryMeta& meta, const cached_answer& found, m::Consistency asked_f
 }
 
 // An entry's blocking query does not return when its server falls behind or catches up.
-void add_node_age(m::QueryMeta& meta) {
-  const auto age = process_seen_state().age();
+void add_node_age(const seen_state& seen, m::QueryMeta& meta) {
+  const auto age = seen.age();
   meta.set_cache_age_s(std::max(meta.cache_age_s(), std::chrono::round<seconds>(age).count()));
   if (age.count() > 0 || milliseconds(meta.last_contact_ms()) > m::limits::outdated_after)
     meta.set_last_contact_ms(age.count());
@@ -127,13 +126,13 @@ class request_cache_state::typed_waiting_request : public waiting_request {
     // The servers have filtered it, but perhaps before a revocation, and without this agent's own
     // default policy. Another datacenter's permissions are not known here.
     const auto& datacenter = asked_.context().datacenter();
-    const bool is_local = datacenter.empty() || datacenter == cache_.needs_.datacenter;
+    const bool is_local = datacenter.empty() || datacenter == cache_.node_.datacenter;
     const bool filters = is_local && cache_.has_acls() && is_authorized_here(asked_);
-    const auto access = filters ? cache_.needs_.access : nullptr;
+    const auto access = filters ? cache_.node_.access : nullptr;
     const auto complete = [&](m::QueryMeta& meta) {
       mark(meta, found, asked_for_);
       if (is_local && refreshes<Request>)
-        add_node_age(meta);
+        add_node_age(*cache_.node_.seen, meta);
     };
     if constexpr (instance_list<answer_to<Request>>) {
       if (found.list && asked_.context().takes_rows() &&
@@ -159,24 +158,22 @@ class request_cache_state::typed_waiting_request : public waiting_request {
   promise_for<Request> promise_;
 };
 
-request_cache_state::request_cache_state(caf::actor_config& config, io_thread& home,
-                                         request_cache_needs needs)
-    : io_actor(config, home),
-      needs_(std::move(needs)),
-      core_(needs_.options, std::minstd_rand(static_cast<std::uint32_t>(needs_.random_seed))) {}
+request_cache_state::request_cache_state(caf::actor_config& config, const node_context& node,
+                                         const request_cache_options& options)
+    : io_actor(config, node),
+      core_(options, std::minstd_rand(static_cast<std::uint32_t>(node_.random_seed()))) {}
 
 request_cache_state::behavior_type request_cache_state::make_behavior() {
-  if (auto client = std::dynamic_pointer_cast<tokens::told_access>(needs_.access)) {
+  if (auto client = std::dynamic_pointer_cast<tokens::told_access>(node_.access)) {
     resolver_ = std::make_unique<tokens::token_resolver>(
-        std::move(client), std::minstd_rand(static_cast<std::uint32_t>(needs_.random_seed)));
+        std::move(client), std::minstd_rand(static_cast<std::uint32_t>(node_.random_seed())));
     tick_later();
   }
-  if (needs_.access)
-    access_changes_ =
-        needs_.access->subscribe([this, self = caf::actor_cast<request_cache_actor>(this)] {
-          if (!access_changed_.exchange(true))
-            caf::anon_send(self, m::CacheTick{});
-        });
+  if (node_.access)
+    access_changes_ = node_.access->subscribe([this, wake = poster([this] { on_tick(); })] {
+      if (!access_changed_.exchange(true))
+        wake();
+    });
   return behavior_for(cached_requests{});
 }
 
@@ -186,8 +183,7 @@ request_cache_state::behavior_type request_cache_state::behavior_for(request_lis
       // From the gateways, and whoever follows an answer.
       [this](Requests& query) { return on_query(query); }...,
       [this](const m::CancelQuery& cancel) { on_cancel(cancel); },
-      // From itself.
-      [this](const m::CacheTick&) { on_tick(); },
+
   };
 }
 
@@ -195,7 +191,6 @@ void request_cache_state::on_exit() {
   access_changes_.reset();
   resolver_.reset();
   waiting_.clear();
-  needs_.router = nullptr;
 }
 
 template <class Request>
@@ -209,7 +204,7 @@ caf::result<answer_to<Request>> request_cache_state::on_query(Request& query) {
     resolver_->resolve(
         secret, [promise]() mutable { promise.deliver(answer_to<Request>()); }, now());
     run_resolver();
-  } else if (resolver_ && is_authorized_here(query) && needs_.access->needs_resolution(secret)) {
+  } else if (resolver_ && is_authorized_here(query) && node_.access->needs_resolution(secret)) {
     resolver_->resolve(
         secret, [this, promise, query]() mutable { answer(query, promise); }, now());
     run_resolver();
@@ -222,9 +217,9 @@ caf::result<answer_to<Request>> request_cache_state::on_query(Request& query) {
 void request_cache_state::run_resolver() {
   auto output = resolver_->take_output();
   for (auto& query : output.queries) {
-    query.mutable_context()->set_datacenter(needs_.datacenter);
+    query.mutable_context()->set_datacenter(node_.datacenter);
     const auto ticket = query.context().ticket();
-    request(needs_.router, caf::infinite, std::move(query))
+    request(node_.router, caf::infinite, std::move(query))
         .then(
             [this, ticket](const m::AclRights& rights) {
               resolver_->on_response(ticket, rights, now());
@@ -238,7 +233,7 @@ void request_cache_state::run_resolver() {
   for (const auto ticket : output.cancelled) {
     m::CancelQuery cancel;
     cancel.set_ticket(ticket);
-    send(needs_.router, std::move(cancel));
+    send(node_.router, std::move(cancel));
   }
   for (const auto& then : output.ready)
     then();
@@ -249,7 +244,7 @@ messages::result<std::string> request_cache_state::rights_of(const std::string& 
     return std::string();
   m::RequestContext context;
   context.set_token(token);
-  const auto who = needs_.access->find(context);
+  const auto who = node_.access->find(context);
   if (!who)
     return who.error();
   return (*who)->rights;
@@ -259,16 +254,16 @@ template <class Request>
 void request_cache_state::answer(Request& query, promise_for<Request> promise) {
   if (query.options().has_lookup())
     return ask_uncached(query, promise);
-  auto wanted = to_core(query, needs_.datacenter);
+  auto wanted = to_core(query, node_.datacenter);
   std::optional<audience> who;
-  if (needs_.access && is_authorized_here(query)) {
+  if (node_.access && is_authorized_here(query)) {
     const auto& token = query.context().token();
     if (has_acls())
-      who = audience::of(needs_.access, query.context());
+      who = audience::of(node_.access, query.context());
     auto rights =
         who ? messages::result<std::string>(std::string(who->rights())) : rights_of(token);
     // A server's router may still learn of the token, from the leader or the primary datacenter.
-    if (!resolver_ && (!rights || needs_.access->needs_resolution(token)))
+    if (!resolver_ && (!rights || node_.access->needs_resolution(token)))
       return ask_uncached(query, promise);
     if (!rights) {
       promise.deliver(to_caf(rights.error()));
@@ -283,8 +278,8 @@ void request_cache_state::answer(Request& query, promise_for<Request> promise) {
   if (const auto* found = std::get_if<cached_answer>(&admitted); found != nullptr)
     return waiting.deliver_to(std::move(who), *found);
   const auto& datacenter = query.context().datacenter();
-  const bool is_local = datacenter.empty() || datacenter == needs_.datacenter;
-  if (wanted.min_index > (is_local ? process_seen_state().current_index() : 0))
+  const bool is_local = datacenter.empty() || datacenter == node_.datacenter;
+  if (wanted.min_index > (is_local ? node_.seen->current_index() : 0))
     ahead_.push_back({std::get<waiter_id>(admitted), now() + m::limits::outdated_after, is_local});
   waiting_.emplace(std::get<waiter_id>(admitted).value,
                    std::make_unique<typed_waiting_request<Request>>(std::move(waiting)));
@@ -295,7 +290,7 @@ template <class Request>
 void request_cache_state::ask_uncached(Request& query, promise_for<Request> promise) {
   query.mutable_options()->clear_cache();
   query.mutable_context()->clear_takes_rows();  // an attachment would not be passed on
-  request(needs_.router, caf::infinite, std::move(query))
+  request(node_.router, caf::infinite, std::move(query))
       .then(
           [promise](answer_to<Request>& reply) mutable {
             reply.mutable_meta()->set_cached(true);
@@ -309,17 +304,15 @@ void request_cache_state::on_cancel(const m::CancelQuery& cancel) {
     if (const auto waiting = take(*gone))
       waiting->refuse(cancelled());
   } else {
-    send(needs_.router, cancel);  // there was no room for it here
+    send(node_.router, cancel);  // there was no room for it here
   }
   tick_later();
 }
 
 void request_cache_state::on_tick() {
-  if (armed_for_ && *armed_for_ <= now())
-    armed_for_.reset();
   const bool sweeps = next_sweep_ <= now();
   if (sweeps)
-    next_sweep_ = now() + until_next_second(now());
+    next_sweep_ = aligned_tick(now(), seconds{1});
   if (sweeps && resolver_) {
     resolver_->tick(now());
     run_resolver();
@@ -332,10 +325,10 @@ void request_cache_state::on_tick() {
     sweeps_over_budget_ = lists.bytes() > lists.bytes_max() ? sweeps_over_budget_ + 1 : 0;
     if (sweeps_over_budget_ > 2)
       core_.release_lists();
-    const bool is_current = process_seen_state().age().count() == 0;
+    const bool is_current = node_.seen->age().count() == 0;
     if (!std::exchange(was_current_, is_current) && is_current)
       core_.retry_failed(now());
-    const auto reached = process_seen_state().current_index();
+    const auto reached = node_.seen->current_index();
     std::erase_if(ahead_, [&](const auto& each) {
       if (!core_.is_waiting(each.id))
         return true;
@@ -368,7 +361,7 @@ void request_cache_state::carry_out(const cache_output& output) {
   for (const auto id : output.cancelled) {
     m::CancelQuery cancel;
     cancel.set_ticket(id.value);
-    send(needs_.router, std::move(cancel));
+    send(node_.router, std::move(cancel));
   }
   tick_later();
 }
@@ -395,7 +388,7 @@ void request_cache_state::fetch(const fetch_order& order) {
   }
   query.mutable_context()->set_takes_rows(instance_list<answer_to<Request>>);
   options.mutable_cache()->set_use(true);  // so the router tells soon that no server is there
-  request(needs_.router, caf::infinite, std::move(query))
+  request(node_.router, caf::infinite, std::move(query))
       .then(
           [this, id = order.id](answer_to<Request>& reply) {
             fetched_answer found;
@@ -428,24 +421,12 @@ void request_cache_state::tick_later() {
   auto next = core_.next_deadline();
   if (resolver_)
     next = std::min(next.value_or(next_sweep_), next_sweep_);
-  if (!next)
-    return;
-  const auto at = std::min(*next, now() + tick_interval_max);
-  if (armed_for_ && *armed_for_ <= at)
-    return;
-  armed_for_ = at;
-  home().post_after(delay_until(at, now()), [self = caf::actor_cast<request_cache_actor>(this)] {
-    caf::anon_send(self, m::CacheTick{});
-  });
+  if (next)
+    tick_.fire_by(std::min(*next, now() + tick_interval_max));
 }
 
-time_point request_cache_state::now() const {
-  return system().clock().now();
-}
-
-request_cache_actor spawn_request_cache(caf::actor_system& system, io_thread& home,
-                                        request_cache_needs needs) {
-  return system.spawn<request_cache_state>(std::ref(home), std::move(needs));
+request_cache_actor start(const node_context& node, const request_cache_options& options) {
+  return node.own(node.system->spawn<request_cache_state>(node, options));
 }
 
 }  // namespace troupe::actors::cache

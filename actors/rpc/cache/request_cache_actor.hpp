@@ -43,17 +43,10 @@ using cached_requests =
 using whole_request_cache =
     request_cache_actor::extend<caf::replies_to<m::PeerTrustQuery>::with<m::PeerTrustBundles>>;
 
-struct request_cache_needs {
-  router_actor router;     // of the same io_thread
-  std::string datacenter;  // this node's
-  std::uint64_t random_seed = 0;
-  request_cache_options options;
-  access_rules access = {};  // null: everybody may see everything
-};
-
 class request_cache_state : public io_actor<whole_request_cache> {
  public:
-  request_cache_state(caf::actor_config& config, io_thread& home, request_cache_needs needs);
+  request_cache_state(caf::actor_config& config, const node_context& node,
+                      const request_cache_options& options);
 
   const char* name() const override { return "request_cache"; }
   behavior_type make_behavior() override;
@@ -76,7 +69,7 @@ class request_cache_state : public io_actor<whole_request_cache> {
   template <class Request>
   void ask_uncached(Request& query, promise_for<Request> promise);
   void run_resolver();
-  bool has_acls() const { return needs_.access && needs_.access->enabled(); }
+  bool has_acls() const { return node_.access && node_.access->enabled(); }
   messages::result<std::string> rights_of(const std::string& token) const;
   template <class... Requests>
   void start(const fetch_order& order, request_list<Requests...>);
@@ -88,15 +81,13 @@ class request_cache_state : public io_actor<whole_request_cache> {
   waiting_ptr take(waiter_id id);
   void carry_out(const cache_output& output);
   void tick_later();
-  time_point now() const;
 
-  request_cache_needs needs_;
   request_cache_core core_;
   cache_account account_{cache_kind::requests};  // of core_
   int sweeps_over_budget_ = 0;                   // of the lists, in a row
   shared_answers shown_;                         // what of its answers each audience sees
   std::unordered_map<std::uint64_t, waiting_ptr> waiting_;  // by waiter_id
-  std::optional<time_point> armed_for_;
+  timer tick_{*this, [this] { on_tick(); }};
   std::unique_ptr<tokens::token_resolver> resolver_;  // on a client agent
   time_point next_sweep_;                             // of the resolver, and for expired tokens
   bool was_current_ = true;                           // this node, at the last sweep
@@ -111,7 +102,6 @@ class request_cache_state : public io_actor<whole_request_cache> {
   access_control::subscription access_changes_;
 };
 
-request_cache_actor spawn_request_cache(caf::actor_system& system, io_thread& home,
-                                        request_cache_needs needs);
+request_cache_actor start(const node_context& node, const request_cache_options& options);
 
 }  // namespace troupe::actors::cache

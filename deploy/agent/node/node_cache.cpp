@@ -9,15 +9,10 @@
 namespace troupe::agent {
 
 void rpc_actors::start_cache() {
-  actors::cache::request_cache_needs needs;
-  needs.router = routers.front();
-  needs.datacenter = config.datacenter;
-  needs.random_seed = actors::random_seed();
-  needs.options.default_query_time = config.default_query_time;
-  needs.options.max_query_time = config.max_query_time;
-  needs.access = security.access;
-  cache = host.own(
-      actors::cache::spawn_request_cache(*host.system, *host.threads.front(), std::move(needs)));
+  actors::cache::request_cache_options options;
+  options.default_query_time = config.default_query_time;
+  options.max_query_time = config.max_query_time;
+  cache = actors::cache::start(host.context, options);
 }
 
 }  // namespace troupe::agent

@@ -99,11 +99,8 @@ class request_cache_on_a_thread : public testing::Test {
   request_cache_on_a_thread() : system_(config_), self_(system_), home_(system_) {
     home_.start();
     router_ = system_.spawn(router_behavior, &played_);
-    request_cache_needs needs;
-    needs.router = router_;
-    needs.datacenter = "dc1";
-    needs.options = options_;
-    cache_ = spawn_request_cache(system_, home_, needs);
+    cache_ = start({.system = &system_, .thread = &home_, .datacenter = "dc1", .router = router_},
+                   options_);
   }
   ~request_cache_on_a_thread() override {
     self_->send_exit(cache_, caf::exit_reason::user_shutdown);
