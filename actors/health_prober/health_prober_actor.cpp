@@ -9,7 +9,6 @@
 
 #include "actors/authorization/authorize.hpp"
 #include "actors/health_prober/probes/exposed_probe.hpp"
-#include "actors/runtime/next_tick.hpp"
 
 namespace troupe::actors {
 
@@ -63,21 +62,19 @@ check_result alias_failure(const std::string& why) {
 
 }  // namespace
 
-health_prober::health_prober(caf::actor_config& config, io_thread& home,
+health_prober::health_prober(caf::actor_config& config, const node_context& node,
                              health_prober_options options, health_prober_needs needs)
-    : io_actor(config, home),
+    : io_actor(config, node),
       options_(std::move(options)),
       needs_(std::move(needs)),
-      random_(needs_.seed) {}
+      random_(node.random_seed()) {}
 
 health_prober::behavior_type health_prober::make_behavior() {
   const auto& definition = options_.plan.definition;
   core_ = std::make_unique<check_core>(core_options(options_), random_, now());
   if (options_.plan.kind == check_kind::alias) {
-    asks_for_alias_ =
-        !definition.alias_node().empty() && definition.alias_node() != needs_.own_node;
-    alias_ = {asks_for_alias_ ? definition.alias_node() : needs_.own_node,
-              definition.alias_service()};
+    asks_for_alias_ = !definition.alias_node().empty() && definition.alias_node() != node_.name;
+    alias_ = {asks_for_alias_ ? definition.alias_node() : node_.name, definition.alias_service()};
     if (asks_for_alias_)
       follow_alias();
   } else if (options_.plan.kind != check_kind::ttl) {
@@ -94,8 +91,6 @@ health_prober::behavior_type health_prober::make_behavior() {
       // From the registry.
       [this](const messages::TtlReport& told) { on_ttl_report(told); },
       [this](const messages::CheckStates& states) { on_check_states(states); },
-      // From this prober's own timer.
-      [this](const messages::ProbeTick&) { on_tick(); },
   };
 }
 
@@ -197,8 +192,6 @@ void health_prober::judge_alias() {
 }
 
 void health_prober::on_tick() {
-  if (armed_for_ <= now())
-    armed_for_ = check_core::time_point::max();
   for (auto& view : remote_views_) {
     if (now() >= view.checks.due())
       view.checks.ask();
@@ -240,8 +233,7 @@ void health_prober::carry_out() {
   arm();
 }
 
-// One tick is under way at most, and none is taken back: one that comes too early arms the next. So
-// a TTL that is renewed a thousand times costs no thousand timers.
+// A tick that comes too early arms the next, so a renewal of a TTL moves no timer.
 void health_prober::arm() {
   auto due = core_->next_deadline();
   for (const auto& view : remote_views_)
@@ -253,21 +245,12 @@ void health_prober::arm() {
   // A pending tick keeps the prober in memory after its check is removed, and a TTL may be years.
   if (due != check_core::time_point::max())
     due = std::min(due, now() + std::chrono::minutes{1});
-  if (due >= armed_for_)
-    return;
-  armed_for_ = due;
-  home().post_after(delay_until(due, now()), [self = caf::actor_cast<health_prober_actor>(this)] {
-    caf::anon_send(self, messages::ProbeTick{});
-  });
+  tick_.fire_by(due);
 }
 
-check_core::time_point health_prober::now() const {
-  return system().clock().now();
-}
-
-health_prober_actor spawn_health_prober(caf::actor_system& system, io_thread& home,
-                                        health_prober_options options, health_prober_needs needs) {
-  return system.spawn<health_prober>(std::ref(home), std::move(options), std::move(needs));
+health_prober_actor spawn_health_prober(const node_context& node, health_prober_options options,
+                                        health_prober_needs needs) {
+  return node.system->spawn<health_prober>(node, std::move(options), std::move(needs));
 }
 
 }  // namespace troupe::actors

@@ -31,8 +31,6 @@ struct health_prober_needs {
   check_listener registry;              // or the external checker
   request_cache_actor cache;            // for an alias of another node's service
   probe_environment* probes = nullptr;  // of the io_thread that the prober lives on; outlives it
-  std::string own_node;                 // name of this node
-  std::uint64_t seed = 0;               // another for each prober: it spreads their first runs
 };
 
 struct health_prober_options {
@@ -50,14 +48,12 @@ struct health_prober_options {
 
 class health_prober : public io_actor<health_prober_actor> {
  public:
-  health_prober(caf::actor_config& config, io_thread& home, health_prober_options options,
+  health_prober(caf::actor_config& config, const node_context& node, health_prober_options options,
                 health_prober_needs needs);
 
   const char* name() const override { return "health_prober"; }
   behavior_type make_behavior() override;
   void on_exit() override;
-
-  check_core::time_point now() const;
 
  private:
   // The aliased node as one of the readers sees it.
@@ -99,12 +95,12 @@ class health_prober : public io_actor<health_prober_actor> {
   std::optional<check_core::time_point> unchecked_from_;
   messages::CheckStates local_states_;
   std::optional<followed_answer<health_prober, messages::AclRightsQuery>> local_rights_;
-  check_core::time_point armed_for_ = check_core::time_point::max();  // the tick that is under way
+  timer tick_{*this, [this] { on_tick(); }};
 };
 
-// On `home`, whose io_context needs.probes was made for. Ends on an exit message; after it no more
-// updates are sent, but one sent before may still be in the registry's mailbox.
-health_prober_actor spawn_health_prober(caf::actor_system& system, io_thread& home,
-                                        health_prober_options options, health_prober_needs needs);
+// On the context's thread, whose io_context needs.probes was made for. Ends on an exit message;
+// after it no more updates are sent, but one sent before may still be in the registry's mailbox.
+health_prober_actor spawn_health_prober(const node_context& node, health_prober_options options,
+                                        health_prober_needs needs);
 
 }  // namespace troupe::actors

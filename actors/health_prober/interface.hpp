@@ -14,8 +14,6 @@ using health_prober_actor = caf::typed_actor<
     caf::reacts_to<m::TtlReport>,
     // From the registry, for an alias of a service or node of this agent: its checks as they are
     // now.
-    caf::reacts_to<m::CheckStates>,
-    // INTERNAL: the core's next deadline has come.
-    caf::reacts_to<m::ProbeTick>>;
+    caf::reacts_to<m::CheckStates>>;
 
 }  // namespace troupe::actors

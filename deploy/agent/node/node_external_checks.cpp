@@ -20,7 +20,7 @@ void agent_actors::start_external_checker() {
   restricted.proxies = {};
   restricted.targets = networks;
   external_probers =
-      std::make_unique<prober_factory>(*host.system, host.threads, rpc.cache, config, restricted);
+      std::make_unique<prober_factory>(host.context, host.threads, rpc.cache, config, restricted);
   actors::external::start_checker(
       host.context,
       {.allowed_cidrs = networks.cidrs(),

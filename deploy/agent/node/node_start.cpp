@@ -72,7 +72,7 @@ result<void> agent_actors::start_registry() {
   actors::probe_settings probes;
   if (config.enable_agent_tls_for_checks)
     probes.agent_tls = security.tls.checks;
-  probers = std::make_unique<prober_factory>(*host.system, host.threads, rpc.cache, config, probes);
+  probers = std::make_unique<prober_factory>(host.context, host.threads, rpc.cache, config, probes);
 
   settings_of_it.rules = check_rules_of(config);
   settings_of_it.start_prober = [this](const actors::prober_order& order) {

@@ -43,17 +43,14 @@ actors::check_rules check_rules_of(const agent_config& config) {
   };
 }
 
-prober_factory::prober_factory(caf::actor_system& system,
+prober_factory::prober_factory(const actors::node_context& node,
                                const std::vector<std::unique_ptr<actors::io_thread>>& threads,
                                actors::request_cache_actor cache, const agent_config& config,
                                const actors::probe_settings& settings)
-    : system_(&system),
-      cache_(std::move(cache)),
-      own_node_(config.node_name),
-      policy_(policy_of(config)) {
+    : cache_(std::move(cache)), policy_(policy_of(config)) {
   for (const auto& thread : threads) {
-    homes_.push_back(
-        {thread.get(), std::make_unique<actors::probe_environment>(thread->context(), settings)});
+    homes_.push_back({node.on(*thread),
+                      std::make_unique<actors::probe_environment>(thread->context(), settings)});
   }
 }
 
@@ -94,9 +91,7 @@ actors::health_prober_actor prober_factory::start_actor(actors::health_prober_op
   needs.registry = listener;
   needs.cache = cache_;
   needs.probes = at.probes.get();
-  needs.own_node = own_node_;
-  needs.seed = actors::random_seed();
-  return actors::spawn_health_prober(*system_, *at.thread, std::move(options), std::move(needs));
+  return actors::spawn_health_prober(at.node, std::move(options), std::move(needs));
 }
 
 }  // namespace troupe::agent

@@ -48,9 +48,9 @@ class health_prober_test : public testing::Test {
     if (cache_)
       needs.cache = caf::actor_cast<request_cache_actor>(cache_);
     needs.probes = &environment_;
-    needs.own_node = "n1";
-    needs.seed = 7;
-    prober_ = spawn_health_prober(system_, home_, {"c1", *plan, {}}, needs);
+    prober_ = spawn_health_prober(
+        {.system = &system_, .thread = &home_, .name = "n1", .random_seed = [] { return 7; }},
+        {"c1", *plan, {}}, needs);
   }
 
   // What the registry is told next: "status: output".
