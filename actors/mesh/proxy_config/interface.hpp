@@ -14,8 +14,6 @@ using proxy_configs_actor =
                      // From the gateway: the client with this ticket is gone.
                      caf::reacts_to<m::CancelQuery>,
                      // From the local registry.
-                     caf::reacts_to<m::LocalProxies>,
-                     // INTERNAL: a deadline has come.
-                     caf::reacts_to<m::ProxyConfigTick>>;
+                     caf::reacts_to<m::LocalProxies>>;
 
 }  // namespace troupe::actors

@@ -16,6 +16,7 @@
 
 #include "actors/authorization/access_changes.hpp"
 #include "actors/authorization/acl_outage.hpp"
+#include "actors/authorization/authorize.hpp"
 #include "actors/authorization/own_request.hpp"
 #include "actors/catalog/requests.hpp"
 #include "actors/cluster_view/seen_state.hpp"
@@ -31,7 +32,7 @@
 #include "actors/runtime/cancelled.hpp"
 #include "actors/runtime/errors.hpp"
 #include "actors/runtime/io_actor.hpp"
-#include "actors/runtime/next_tick.hpp"
+#include "actors/runtime/io_thread.hpp"
 #include "actors/runtime/outside.hpp"
 #include "actors/telemetry/log.hpp"
 #include "actors/telemetry/metrics.hpp"
@@ -162,17 +163,18 @@ void remove_secrets(m::ProxyConfig& config) {
 
 class proxy_configs final : public io_actor<proxy_configs_actor> {
  public:
-  proxy_configs(caf::actor_config& config, io_thread& thread, proxy_configs_needs needs)
-      : io_actor(config, thread),
-        needs_(std::move(needs)),
-        core_({needs_.datacenter, needs_.node, false, needs_.dns_domains, needs_.address,
-               needs_.locality, needs_.merges_central_config},
-              needs_.random_seed),
-        jitter_(static_cast<std::minstd_rand::result_type>(needs_.random_seed)) {}
+  proxy_configs(caf::actor_config& config, const node_context& node,
+                proxy_configs_settings settings)
+      : io_actor(config, node),
+        settings_(std::move(settings)),
+        core_({node_.datacenter, node_.name, false, settings_.dns_domains, settings_.address,
+               settings_.locality, settings_.merges_central_config},
+              node_.random_seed()),
+        jitter_(static_cast<std::minstd_rand::result_type>(node_.random_seed())) {}
 
   const char* name() const override { return "proxy_configs"; }
   behavior_type make_behavior() override {
-    access_changes_ = send_on_change<m::ProxyConfigTick>(needs_.access, this);
+    access_changes_ = on_access_change(*this, [this] { on_tick(); });
     return {
         // From the gateway, and from the hosted sidecars.
         [this](m::ProxyConfigQuery& query) { return on_query(query); },
@@ -185,15 +187,13 @@ class proxy_configs final : public io_actor<proxy_configs_actor> {
           core_.set_local(changes);
           carry_out();
         },
-        // From itself, and when permissions change.
-        [this](const m::ProxyConfigTick&) { on_tick(); },
     };
   }
 
   void on_exit() override {
     access_changes_.reset();
     open_.clear();
-    needs_ = {};
+    settings_ = {};
   }
 
  private:
@@ -260,13 +260,13 @@ class proxy_configs final : public io_actor<proxy_configs_actor> {
 
   // The registry reports a new proxy only with its central configuration, so it may be on its way.
   void ask_registry(const m::ProxyConfigQuery& query, promise response) {
-    if (const auto known = identify(needs_.access, query.context()); !known) {
+    if (const auto known = identify(node_.access, query.context()); !known) {
       response.deliver(to_caf(unless_outage(known.error())));
       return;
     }
     auto lookup = as_this_node<m::LocalServiceQuery>();
     lookup.set_service_id(query.proxy_id());
-    request(needs_.registry, caf::infinite, std::move(lookup))
+    request(settings_.registry, caf::infinite, std::move(lookup))
         .then(
             [this, query = query, response](const m::LocalService& found) mutable {
               const auto& kind = found.service().kind();
@@ -287,19 +287,18 @@ class proxy_configs final : public io_actor<proxy_configs_actor> {
 
   // A proxyless client gets no secret, and only what its token may read.
   m::result<void> may_act_for(const m::RequestContext& caller, const m::NodeService& proxy) const {
-    const auto allowed = m::is_proxyless(proxy)
-                             ? identify(needs_.access, caller)
-                             : authorize(needs_.access, caller, resource::service,
-                                         identity_of(proxy), access::write);
+    const auto allowed = m::is_proxyless(proxy) ? identify(node_.access, caller)
+                                                : authorize(node_.access, caller, resource::service,
+                                                            identity_of(proxy), access::write);
     return allowed ? allowed : unless_outage(allowed.error());
   }
 
   // The proxy's token may read more than the caller's.
   bool may_inspect(const m::RequestContext& caller,
                    const proxy_config_core::running_proxy& proxy) const {
-    if (!needs_.access || !needs_.access->enabled() || caller.token() == proxy.token)
+    if (!node_.access || !node_.access->enabled() || caller.token() == proxy.token)
       return true;
-    const auto who = needs_.access->find(caller);
+    const auto who = node_.access->find(caller);
     const auto& record = proxy.config->service();
     return who && (*who)->may.allow_under(resource::service, {}, access::read) &&
            (*who)->may.allow_under(resource::node, {}, access::read) &&
@@ -341,7 +340,7 @@ class proxy_configs final : public io_actor<proxy_configs_actor> {
                .record = query.has_service() ? std::optional(std::move(*query.mutable_service()))
                                              : std::nullopt,
                .version = query.hash(),
-               .deadline = now() + until_expiry(needs_.access, caller, wait),
+               .deadline = now() + until_expiry(node_.access, caller, wait),
                .is_running = query.running(),
                .takes_patch = query.takes_patch(),
                .lacks_transparent = query.lacks_transparent()},
@@ -361,11 +360,9 @@ class proxy_configs final : public io_actor<proxy_configs_actor> {
 
   void on_tick() {
     is_run_queued_ = false;
-    if (armed_for_ <= now())
-      armed_for_ = time_point::max();
     core_.set_default_allow(
-        needs_.default_allow.value_or(!needs_.access || needs_.access->default_allow()));
-    core_.set_agent_age(process_seen_state().age(), now());
+        settings_.default_allow.value_or(!node_.access || node_.access->default_allow()));
+    core_.set_agent_age(node_.seen->age(), now());
     const auto before = core_.builds();
     core_.run(now());
     if (core_.builds() > before)
@@ -374,8 +371,8 @@ class proxy_configs final : public io_actor<proxy_configs_actor> {
     watches_.set(static_cast<double>(core_.watches().size()));
     if (now() >= conditions_due_) {
       conditions_due_ = now() + conditions_interval;
-      conditions_ =
-          hold_conditions(core_.conditions(now(), std::chrono::nanoseconds(unix_now_ns())));
+      conditions_ = node_.conditions->hold(
+          core_.conditions(now(), std::chrono::nanoseconds(node_.unix_now_ns())));
     }
     carry_out();
   }
@@ -411,18 +408,13 @@ class proxy_configs final : public io_actor<proxy_configs_actor> {
 
   // A run goes through the mailbox, so responses that are already there count in it.
   void schedule() {
-    auto self = caf::actor_cast<proxy_configs_actor>(this);
     if (core_.has_work() && !std::exchange(is_run_queued_, true))
-      caf::anon_send(self, m::ProxyConfigTick{});
+      post([this] { on_tick(); });
     const auto next =
         std::min(core_.next_deadline(),
                  conditions_ || core_.has_local() ? conditions_due_ : time_point::max());
-    const auto due = std::min(next, now() + timer_max);
-    if (next == time_point::max() || due >= armed_for_)
-      return;
-    armed_for_ = due;
-    home().post_after(delay_until(due, now()),
-                      [self = std::move(self)] { caf::anon_send(self, m::ProxyConfigTick{}); });
+    if (next != time_point::max())
+      tick_.fire_by(std::min(next, now() + timer_max));
   }
 
   template <class Query>
@@ -430,15 +422,15 @@ class proxy_configs final : public io_actor<proxy_configs_actor> {
     query.mutable_context()->set_takes_rows(std::is_same_v<Query, m::ServiceHealthQuery> ||
                                             std::is_same_v<Query, m::MeshEndpointsQuery>);
     if constexpr (std::is_same_v<Query, m::LeafQuery>)
-      await<m::LeafCertificate>(id, needs_.leaves, query);
+      await<m::LeafCertificate>(id, settings_.leaves, query);
     else if constexpr (std::is_same_v<Query, m::IngressLeafQuery>)
-      await<m::LeafCertificate>(id, caf::actor_cast<ingress_leaves>(needs_.leaves), query);
+      await<m::LeafCertificate>(id, caf::actor_cast<ingress_leaves>(settings_.leaves), query);
     else if constexpr (std::is_same_v<Query, m::PeerTrustQuery>)
-      await<m::PeerTrustBundles>(id, caf::actor_cast<peer_trust_cache>(needs_.cache), query);
+      await<m::PeerTrustBundles>(id, caf::actor_cast<peer_trust_cache>(settings_.cache), query);
     else if constexpr (is_uncached<Query>)
-      await<answer_to<Query>>(id, needs_.router, query);
+      await<answer_to<Query>>(id, node_.router, query);
     else
-      await<answer_to<Query>>(id, needs_.cache, query);
+      await<answer_to<Query>>(id, settings_.cache, query);
   }
 
   template <class Query>
@@ -446,11 +438,11 @@ class proxy_configs final : public io_actor<proxy_configs_actor> {
     m::CancelQuery cancel;
     cancel.set_ticket(query.context().ticket());
     if constexpr (is_leaf_query<Query>)
-      send(needs_.leaves, std::move(cancel));
+      send(settings_.leaves, std::move(cancel));
     else if constexpr (is_uncached<Query>)
-      send(needs_.router, std::move(cancel));
+      send(node_.router, std::move(cancel));
     else
-      send(needs_.cache, std::move(cancel));
+      send(settings_.cache, std::move(cancel));
   }
 
   template <class Response, class Handle, class Query>
@@ -479,9 +471,7 @@ class proxy_configs final : public io_actor<proxy_configs_actor> {
     core_.watches().on_failure(id, std::move(why), now());
   }
 
-  time_point now() const { return system().clock().now(); }
-
-  proxy_configs_needs needs_;
+  proxy_configs_settings settings_;
   proxy_config_core core_;
   std::minstd_rand jitter_;
   access_control::subscription access_changes_;
@@ -492,20 +482,19 @@ class proxy_configs final : public io_actor<proxy_configs_actor> {
   held_conditions conditions_;
   time_point conditions_due_;
   bool is_run_queued_ = false;
-  time_point armed_for_ = time_point::max();
-  counter_metric& builds_ = process_metrics().counter(
+  timer tick_{*this, [this] { on_tick(); }};
+  counter_metric& builds_ = node_.metrics->counter(
       {"proxy_config.builds"}, "Proxy configurations that this agent has computed.");
-  gauge_metric& proxies_ = process_metrics().gauge(
+  gauge_metric& proxies_ = node_.metrics->gauge(
       {"proxy_config.proxies"}, "Proxies whose configuration this agent is watching.");
-  gauge_metric& watches_ = process_metrics().gauge({"proxy_config.watches"},
-                                                   "Watches shared by the proxies of this agent.");
+  gauge_metric& watches_ = node_.metrics->gauge({"proxy_config.watches"},
+                                                "Watches shared by the proxies of this agent.");
 };
 
 }  // namespace
 
-proxy_configs_actor spawn_proxy_configs(caf::actor_system& system, io_thread& home,
-                                        proxy_configs_needs needs) {
-  return system.spawn<proxy_configs>(std::ref(home), std::move(needs));
+proxy_configs_actor start(const node_context& node, proxy_configs_settings settings) {
+  return node.own(node.system->spawn<proxy_configs>(node, std::move(settings)));
 }
 
 }  // namespace troupe::actors::proxy_config

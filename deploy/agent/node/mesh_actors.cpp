@@ -58,22 +58,17 @@ std::function<void(messages::LocalProxies)> proxy_reporter(shared_mesh_actors me
 
 void agent_actors::start_mesh() {
   // The last thread has the request cache, which works at the same moments.
-  const auto configs = actors::proxy_config::spawn_proxy_configs(
-      *host.system, *host.threads.back(),
-      {.datacenter = config.datacenter,
-       .node = config.node_name,
-       .dns_domains = {config.domain, config.alt_domain},
-       .address = config.advertise_addr,
-       .locality = config.node_locality(),
-       .merges_central_config = config.enable_central_service_config,
-       .default_allow = configured_default_allow(config),
-       .router = rpc.routers.front(),
-       .cache = rpc.cache,
-       .leaves = leaves,
-       .registry = registry,
-       .access = security.access,
-       .random_seed = actors::random_seed()});
-  mesh_actors started{caf::actor_cast<caf::actor>(host.own(configs)), nullptr};
+  const auto configs =
+      actors::proxy_config::start(host.context.on(*host.threads.back()),
+                                  {.dns_domains = {config.domain, config.alt_domain},
+                                   .address = config.advertise_addr,
+                                   .locality = config.node_locality(),
+                                   .merges_central_config = config.enable_central_service_config,
+                                   .default_allow = configured_default_allow(config),
+                                   .cache = rpc.cache,
+                                   .leaves = leaves,
+                                   .registry = registry});
+  mesh_actors started{caf::actor_cast<caf::actor>(configs), nullptr};
   if (config.connect.hosted_sidecars) {
     sidecar_thread = std::make_unique<actors::io_thread>(*host.system);
     sidecar_thread->start("sidecars");
