@@ -72,17 +72,13 @@ void agent_actors::start_mesh() {
   if (config.connect.hosted_sidecars) {
     sidecar_thread = std::make_unique<actors::io_thread>(*host.system);
     sidecar_thread->start("sidecars");
-    started.hosted = caf::actor_cast<caf::actor>(
-        actors::mesh_proxy::spawn_hosted_sidecars(*host.system, *sidecar_thread,
-                                                  {.configs = configs,
-                                                   .router = rpc.routers.front(),
-                                                   .cache = rpc.cache,
-                                                   .access = security.access,
-                                                   .registry = registry,
-                                                   .data_dir = data.directory->path(),
-                                                   .orphan_timeout = orphan_timeout_of(config),
-                                                   .status = &hosting}));
-    host.own(started.hosted);
+    started.hosted = caf::actor_cast<caf::actor>(actors::mesh_proxy::start(
+        host.context.on(*sidecar_thread), {.configs = configs,
+                                           .cache = rpc.cache,
+                                           .registry = registry,
+                                           .data_dir = data.directory->path(),
+                                           .orphan_timeout = orphan_timeout_of(config),
+                                           .status = &hosting}));
   } else {
     end_sidecar_hosts(data.directory->path(), false);
   }

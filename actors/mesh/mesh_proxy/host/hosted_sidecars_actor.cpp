@@ -12,6 +12,7 @@
 #include <caf/send.hpp>
 
 #include "actors/acl/requests.hpp"
+#include "actors/authorization/authorize.hpp"
 #include "actors/mesh/mesh_proxy/host/config_store.hpp"
 #include "actors/mesh/mesh_proxy/host/host_launch.hpp"
 #include "actors/mesh/mesh_proxy/host/host_supervisor.hpp"
@@ -19,6 +20,7 @@
 #include "actors/rpc/writes.hpp"
 #include "actors/runtime/errors.hpp"
 #include "actors/runtime/io_actor.hpp"
+#include "actors/runtime/io_thread.hpp"
 #include "actors/runtime/outside.hpp"
 #include "actors/telemetry/conditions.hpp"
 #include "actors/telemetry/log.hpp"
@@ -36,35 +38,37 @@ namespace {
 // For a first configuration. Then a sidecar takes the stored one, or is reported as not running.
 constexpr std::chrono::seconds hosted_start_timeout{2};
 
-host_frame::Attach agent_description(const hosted_sidecars_needs& needs) {
+host_frame::Attach agent_description(const hosted_sidecars_settings& settings) {
   host_frame::Attach agent;
   agent.set_program(program_identity());
-  agent.set_orphan_timeout_ms(needs.orphan_timeout.count());
+  agent.set_orphan_timeout_ms(settings.orphan_timeout.count());
   agent.set_sends_pings(true);
   return agent;
 }
 
 class hosted_sidecars final : public io_actor<hosted_sidecars_actor> {
  public:
-  hosted_sidecars(caf::actor_config& config, io_thread& thread, hosted_sidecars_needs needs)
-      : io_actor(config, thread), needs_(std::move(needs)), core_(agent_description(needs_)) {}
+  hosted_sidecars(caf::actor_config& config, const node_context& node,
+                  hosted_sidecars_settings settings)
+      : io_actor(config, node),
+        settings_(std::move(settings)),
+        core_(agent_description(settings_)) {}
 
   const char* name() const override { return "hosted_sidecars"; }
   behavior_type make_behavior() override {
-    const host_directory directory(needs_.data_dir);
+    const host_directory directory(settings_.data_dir);
     store_.emplace(directory, std::bind_front(&io_thread::post, &home()));
     hosts_.emplace(home().context(), directory, core_,
                    host_supervisor::events{
                        .on_report = std::bind_front(&hosted_sidecars::report, this),
                        .on_problem = std::bind_front(&hosted_sidecars::report_health, this),
-                       .may_launch = [this] { return !needs_.status->is_agent_stopping; }});
-    needs_.status->has_sidecars = !hosts_->empty();
+                       .may_launch = [this] { return !settings_.status->is_agent_stopping; }});
+    settings_.status->has_sidecars = !hosts_->empty();
     schedule_tick();
     return {
         // From the local registry.
         [this](const m::LocalProxies& changes) { on_changes(changes); },
-        // From itself.
-        [this](const m::ProxyConfigTick&) { on_tick(); },
+
     };
   }
 
@@ -72,7 +76,7 @@ class hosted_sidecars final : public io_actor<hosted_sidecars_actor> {
     running_.clear();
     hosts_.reset();
     store_.reset();
-    needs_ = {};
+    settings_ = {};
   }
 
  private:
@@ -99,7 +103,7 @@ class hosted_sidecars final : public io_actor<hosted_sidecars_actor> {
     for (const auto& changed : changes.changed()) {
       const auto& kind = changed.service().kind();
       if ((kind == "connect-proxy" || kind == "mesh-gateway") && m::is_hosted(changed.service()) &&
-          changed.refusal().empty() && !needs_.status->is_retiring)
+          changed.refusal().empty() && !settings_.status->is_retiring)
         run(changed);
       else
         stop(changed.service().id());
@@ -108,7 +112,7 @@ class hosted_sidecars final : public io_actor<hosted_sidecars_actor> {
     core_.end_startup();
     store_->remove_untaken();
     hosts_->carry_out();
-    needs_.status->has_sidecars =
+    settings_.status->has_sidecars =
         std::ranges::any_of(running_, [](const auto& each) { return !each.second.drains_until; });
     schedule_tick();
   }
@@ -145,18 +149,15 @@ class hosted_sidecars final : public io_actor<hosted_sidecars_actor> {
     if (found == running_.end() || found->second.drains_until)
       return;
     found->second.drains_until = steady_now() + hosted_drain_timeout;
-    core_.remove(id, hosted_drain_timeout, needs_.status->is_retiring);
+    core_.remove(id, hosted_drain_timeout, settings_.status->is_retiring);
     store_->remove(id);
     report_health(id);
     poll(id);
   }
 
   void schedule_tick() {
-    if ((running_.empty() && hosts_->empty()) || std::exchange(is_tick_scheduled_, true))
-      return;
-    home().post_after(supervisor_tick, [self = caf::actor_cast<hosted_sidecars_actor>(this)] {
-      caf::anon_send(self, m::ProxyConfigTick{});
-    });
+    if (!running_.empty() || !hosts_->empty())
+      tick_.fire_at_tick(supervisor_tick);
   }
 
   void on_tick() {
@@ -168,7 +169,7 @@ class hosted_sidecars final : public io_actor<hosted_sidecars_actor> {
       return has_ended;
     });
     for (auto& [id, entry] : running_) {
-      if (needs_.status->is_retiring)
+      if (settings_.status->is_retiring)
         stop(id);
       if (entry.stored && !entry.drains_until && now >= entry.starts_by && hosts_->adoption() &&
           core_.is_unconfigured(id)) {
@@ -182,9 +183,8 @@ class hosted_sidecars final : public io_actor<hosted_sidecars_actor> {
     }
     store_->tick();
     hosts_->tick();
-    if (needs_.status->is_retiring && core_.is_idle())
-      needs_.status->has_drained = true;
-    is_tick_scheduled_ = false;
+    if (settings_.status->is_retiring && core_.is_idle())
+      settings_.status->has_drained = true;
     schedule_tick();
   }
 
@@ -200,7 +200,7 @@ class hosted_sidecars final : public io_actor<hosted_sidecars_actor> {
       return;
     m::RegistryNotice tick;
     (*tick.mutable_sidecar_problems())[id] = *problem;
-    caf::anon_send(needs_.registry, std::move(tick));
+    caf::anon_send(settings_.registry, std::move(tick));
   }
 
   void cancel(const hosted& entry) {
@@ -208,7 +208,7 @@ class hosted_sidecars final : public io_actor<hosted_sidecars_actor> {
       return;
     m::CancelQuery request;
     request.set_ticket(entry.ticket);
-    send(needs_.configs, std::move(request));
+    send(settings_.configs, std::move(request));
   }
 
   hosted* current(const std::string& id, std::uint64_t ticket) {
@@ -228,17 +228,17 @@ class hosted_sidecars final : public io_actor<hosted_sidecars_actor> {
       return on_failure(id, entry.ticket, hosts_->adoption().error());
     entry.ticket = new_query_ticket();
     const auto ask = [this, id, ticket = entry.ticket] { ask_for_config(id, ticket); };
-    if (!needs_.access || !needs_.access->needs_resolution(entry.token))
+    if (!node_.access || !node_.access->needs_resolution(entry.token))
       return ask();
     const auto on_rights = [ask](const m::AclRights&) { ask(); };
     const auto on_error = [ask](const caf::error&) { ask(); };
     m::AclRightsQuery query;
     query.mutable_context()->set_token(entry.token);
-    if (needs_.access->wants_to_be_told()) {
+    if (node_.access->wants_to_be_told()) {
       query.mutable_options()->mutable_cache()->set_must_revalidate(true);
-      request(needs_.cache, caf::infinite, std::move(query)).then(on_rights, on_error);
+      request(settings_.cache, caf::infinite, std::move(query)).then(on_rights, on_error);
     } else {
-      request(needs_.router, caf::infinite, std::move(query)).then(on_rights, on_error);
+      request(node_.router, caf::infinite, std::move(query)).then(on_rights, on_error);
     }
   }
 
@@ -257,7 +257,7 @@ class hosted_sidecars final : public io_actor<hosted_sidecars_actor> {
     query.set_hash(entry->version);
     query.set_takes_patch(true);
     query.set_lacks_transparent(true);
-    request(needs_.configs, caf::infinite, std::move(query))
+    request(settings_.configs, caf::infinite, std::move(query))
         .then([this, id, ticket](m::ProxyConfigs& found) { on_config(id, ticket, found); },
               [this, id, ticket](const caf::error& why) { on_failure(id, ticket, from_caf(why)); });
   }
@@ -350,16 +350,17 @@ class hosted_sidecars final : public io_actor<hosted_sidecars_actor> {
                   error);
       on_done(error.empty());
     };
-    request(needs_.router, caf::infinite, std::move(proposal))
+    request(node_.router, caf::infinite, std::move(proposal))
         .then([finish](const m::CommandResult& outcome) { finish(outcome.error()); },
               [finish](const caf::error& why) {
                 if (from_caf(why).reason == m::error_reason::servers_not_upgraded)
-                  raise_condition({.kind = "task",
-                                   .subject = "audit",
-                                   .title = "A sidecar on {node} cannot record its connections",
-                                   .cause = text_of(why),
-                                   .remedy = "needs_servers"},
-                                  std::chrono::minutes{1});
+                  node_.conditions->raise(
+                      {.kind = "task",
+                       .subject = "audit",
+                       .title = "A sidecar on {node} cannot record its connections",
+                       .cause = text_of(why),
+                       .remedy = "needs_servers"},
+                      std::chrono::minutes{1});
                 finish(text_of(why));
               });
   }
@@ -368,7 +369,7 @@ class hosted_sidecars final : public io_actor<hosted_sidecars_actor> {
                       const report_done& on_done) {
     traffic.clear_context();
     traffic.mutable_context()->set_token(token);
-    request(caf::actor_cast<caf::actor>(needs_.router), caf::infinite, std::move(traffic))
+    request(caf::actor_cast<caf::actor>(node_.router), caf::infinite, std::move(traffic))
         .then([on_done](const m::TrafficRecorded&) { on_done(true); },
               [on_done](const caf::error& why) {
                 log::debug("connect: a hosted sidecar could not report its traffic: {}",
@@ -377,19 +378,18 @@ class hosted_sidecars final : public io_actor<hosted_sidecars_actor> {
               });
   }
 
-  hosted_sidecars_needs needs_;
+  hosted_sidecars_settings settings_;
   std::map<std::string, hosted> running_;
   supervisor_core core_;
   std::optional<host_supervisor> hosts_;
   std::optional<config_store> store_;
-  bool is_tick_scheduled_ = false;
+  timer tick_{*this, [this] { on_tick(); }};
 };
 
 }  // namespace
 
-hosted_sidecars_actor spawn_hosted_sidecars(caf::actor_system& system, io_thread& home,
-                                            hosted_sidecars_needs needs) {
-  return system.spawn<hosted_sidecars>(std::ref(home), std::move(needs));
+hosted_sidecars_actor start(const node_context& node, hosted_sidecars_settings settings) {
+  return node.own(node.system->spawn<hosted_sidecars>(node, std::move(settings)));
 }
 
 }  // namespace troupe::actors::mesh_proxy
