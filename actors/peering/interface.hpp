@@ -14,8 +14,7 @@ using peering_actor =
                      // Adds the figures of the open connections.
                      caf::replies_to<m::PeeringList>::with<m::PeeringList>,
                      // A router, which starts after this actor.
-                     caf::reacts_to<caf::actor>, caf::reacts_to<m::LeadershipChanged>,
-                     caf::reacts_to<m::ChangeSet>>;
+                     caf::reacts_to<caf::actor>, caf::reacts_to<m::ChangeSet>>;
 
 template <>
 struct handler<answerer::peering> : std::type_identity<peering_actor> {};

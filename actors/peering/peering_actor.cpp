@@ -8,6 +8,7 @@
 #include <sys/socket.h>
 
 #include "actors/authorization/own_request.hpp"
+#include "actors/cluster_view/leadership.hpp"
 #include "actors/cluster_view/state_changes.hpp"
 #include "actors/peering/peering_metrics.hpp"
 #include "actors/peering/peering_service.hpp"
@@ -15,6 +16,7 @@
 #include "actors/rpc/patience.hpp"
 #include "actors/runtime/errors.hpp"
 #include "actors/runtime/io_actor.hpp"
+#include "actors/runtime/io_thread.hpp"
 #include "actors/runtime/outside.hpp"
 #include "messages/command.pb.h"
 #include "storage/ca/tables.hpp"
@@ -34,8 +36,8 @@ constexpr std::chrono::milliseconds primary_timeout{4000};
 
 class peering_state final : public io_actor<peering_actor> {
  public:
-  peering_state(caf::actor_config& config, io_thread& home, peering_needs needs)
-      : io_actor(config, home), needs_(std::move(needs)) {}
+  peering_state(caf::actor_config& config, const node_context& node, peering_settings settings)
+      : io_actor(config, node), settings_(std::move(settings)) {}
 
   const char* name() const override { return "peering"; }
   behavior_type make_behavior() override {
@@ -48,19 +50,18 @@ class peering_state final : public io_actor<peering_actor> {
         [this](m::PeeringList& list) { return on_list(list); },
         // From the node.
         [this](const caf::actor& router) { router_ = router; },
-        // From the raft_peer.
-        [this](const m::LeadershipChanged& change) { on_leadership(change); },
+
         // From the state machine.
         [this](const m::ChangeSet& change) { on_change(change); },
     };
   }
 
   void on_exit() override {
-    if (needs_.claim)
-      *needs_.claim = nullptr;
+    if (settings_.claim)
+      *settings_.claim = nullptr;
     running_.reset();
     metrics_.show({}, 0);
-    needs_ = {};
+    settings_ = {};
     router_ = nullptr;
   }
 
@@ -70,10 +71,10 @@ class peering_state final : public io_actor<peering_actor> {
         : names(io),
           context{io,
                   names,
-                  *self.needs_.state,
-                  self.needs_.self,
-                  self.needs_.make_session,
-                  self.needs_.new_uuid,
+                  *self.node_.state,
+                  self.settings_.self,
+                  self.settings_.make_session,
+                  self.node_.new_id,
                   std::bind_front(&peering_state::position, &self),
                   std::bind_front(&peering_state::propose, &self),
                   std::bind_front(&peering_state::catch_up, &self),
@@ -89,12 +90,11 @@ class peering_state final : public io_actor<peering_actor> {
 
   void start() {
     running_ = std::make_unique<running>(*this, home().context());
-    if (needs_.claim)
-      *needs_.claim = std::bind_front(&peering_state::claim, this);
-    send(needs_.state_machine,
-         subscription_to({storage::topics::peerings, storage::topics::ca_roots,
-                          storage::topics::service("consul")}));
-    send(needs_.raft_peer, m::SubscribeToLeadership{});
+    if (settings_.claim)
+      *settings_.claim = std::bind_front(&peering_state::claim, this);
+    send(node_.state_machine, subscription_to({storage::topics::peerings, storage::topics::ca_roots,
+                                               storage::topics::service("consul")}));
+    on_leader([this](const m::LeadershipChanged& change) { on_leader_change(change); });
     keep_ticking();
   }
 
@@ -132,7 +132,7 @@ class peering_state final : public io_actor<peering_actor> {
     return std::move(list);
   }
 
-  void on_leadership(const m::LeadershipChanged& change) {
+  void on_leader_change(const m::LeadershipChanged& change) {
     service().on_leadership(change.is_leader(), change.term(), change.leader_id());
     metrics_at_ = {};
     keep_ticking();
@@ -173,15 +173,15 @@ class peering_state final : public io_actor<peering_actor> {
   }
 
   m::PeerPosition position() const {
-    const auto facts = needs_.server->facts();
-    return encode_position({needs_.server->history(), facts.claim, facts.log});
+    const auto facts = node_.leads->facts();
+    return encode_position({node_.leads->history(), facts.claim, facts.log});
   }
 
   // The raft_peer limits how long these two wait.
   void propose(m::PeeringWrite write, const done_handler& handler) {
     auto proposal = as_this_node<m::Propose>();
     *proposal.mutable_command()->mutable_peering() = std::move(write);
-    request(needs_.raft_peer, caf::infinite, std::move(proposal))
+    request(node_.raft_peer, caf::infinite, std::move(proposal))
         .then(
             [this, handler](const m::CommandResult& outcome) {
               // The state may be ahead of its change notification.
@@ -194,7 +194,7 @@ class peering_state final : public io_actor<peering_actor> {
   }
 
   void catch_up(const done_handler& handler) {
-    request(needs_.raft_peer, caf::infinite, m::ReadIndexQuery())
+    request(node_.raft_peer, caf::infinite, m::ReadIndexQuery())
         .then([this, handler](const m::ReadIndexReply& /*reached*/) { resume(handler, {}); },
               [this, handler](const caf::error& why) { resume(handler, from_caf(why)); });
   }
@@ -223,9 +223,9 @@ class peering_state final : public io_actor<peering_actor> {
     auto& context = *message.mutable_context();
     context.set_this_node(true);
     context.set_patience_ms(primary_timeout.count());
-    if (needs_.self.is_secondary) {
-      context.set_datacenter(needs_.primary_datacenter);
-      context.set_agent_token(needs_.replication_token());
+    if (settings_.self.is_secondary) {
+      context.set_datacenter(settings_.primary_datacenter);
+      context.set_agent_token(settings_.replication_token());
     }
     const auto respond = [this, handler](const m::result<Response>& outcome) {
       handler(outcome);
@@ -243,17 +243,14 @@ class peering_state final : public io_actor<peering_actor> {
 
   // A server without peerings does not wake up.
   void keep_ticking() {
-    if ((service().is_idle() && metrics_.is_empty()) || std::exchange(is_ticking_, true))
-      return;
-    home().post_after(tick_interval, [this, alive = caf::weak_actor_ptr(ctrl())] {
-      const auto keep = alive.lock();
-      if (!keep || !running_)
-        return;
-      is_ticking_ = false;
-      service().advance();
-      refresh_metrics();
-      keep_ticking();
-    });
+    if (!service().is_idle() || !metrics_.is_empty())
+      tick_.fire_at_tick(tick_interval);
+  }
+
+  void on_tick() {
+    service().advance();
+    refresh_metrics();
+    keep_ticking();
   }
 
   // The reader counts a large export on a worker thread.
@@ -265,11 +262,11 @@ class peering_state final : public io_actor<peering_actor> {
     metrics_at_ = steady_now() + metrics_interval;
     auto query = as_this_node<m::PeeringsQuery>();
     query.mutable_options()->set_consistency(m::STALE);
-    request(needs_.reader, caf::infinite, std::move(query))
+    request(settings_.reader, caf::infinite, std::move(query))
         .then(
             [this](m::PeeringList& list) {
               service().describe(list);
-              metrics_.show(list, unix_now_ns());
+              metrics_.show(list, node_.unix_now_ns());
               keep_ticking();
             },
             [this](const caf::error& /*why*/) { metrics_.show({}, 0); });
@@ -277,18 +274,21 @@ class peering_state final : public io_actor<peering_actor> {
 
   peering_service& service() { return running_->service; }
 
-  peering_needs needs_;
+  peering_settings settings_;
   caf::actor router_;
   std::unique_ptr<running> running_;  // null: it has exited
   peering_metrics metrics_;
   link_time metrics_at_ = {};
-  bool is_ticking_ = false;
+  timer tick_{*this, [this] { on_tick(); }};
 };
 
 }  // namespace
 
-peering_actor spawn_peering(caf::actor_system& system, io_thread& home, peering_needs needs) {
-  return system.spawn<peering_state>(std::ref(home), std::move(needs));
+peering_actor start(const node_context& node, peering_settings settings) {
+  const bool is_enabled = settings.claim != nullptr;
+  const auto actor = node.system->spawn<peering_state>(node, std::move(settings));
+  // The routers take a missing handler for peering.enabled = false.
+  return is_enabled ? node.serve<answerer::peering>(actor) : node.own(actor);
 }
 
 }  // namespace troupe::actors::peering

@@ -18,11 +18,8 @@ using change_subscriber = caf::typed_actor<caf::reacts_to<m::ChangeSet>>;
 
 class raft_client::actor final : public io_actor<change_subscriber> {
  public:
-  actor(caf::actor_config& config, io_thread& thread, raft_peer_actor raft_peer,
-        change_handler on_change)
-      : io_actor(config, thread),
-        raft_peer_(std::move(raft_peer)),
-        on_change_(std::move(on_change)) {}
+  actor(caf::actor_config& config, const node_context& node, change_handler on_change)
+      : io_actor(config, node), on_change_(std::move(on_change)) {}
 
   const char* name() const override { return "peering_sync"; }
   behavior_type make_behavior() override {
@@ -37,10 +34,7 @@ class raft_client::actor final : public io_actor<change_subscriber> {
 
   void on_exit() override { close(); }
 
-  void close() {
-    is_open_ = false;
-    raft_peer_ = nullptr;
-  }
+  void close() { is_open_ = false; }
 
   // The raft_peer answers every proposal, at the latest when it steps down.
   void propose(m::Propose proposal, commit_handler on_commit) {
@@ -50,7 +44,8 @@ class raft_client::actor final : public io_actor<change_subscriber> {
       if (is_open_)
         on_commit(outcome);
     };
-    request(raft_peer_, caf::infinite, std::move(proposal))
+    // Not through a router: imports keep their order, and are taken only while this server leads.
+    request(node_.raft_peer, caf::infinite, std::move(proposal))
         .then(
             [finish](const m::CommandResult& applied) {
               if (applied.error().empty())
@@ -62,21 +57,19 @@ class raft_client::actor final : public io_actor<change_subscriber> {
   }
 
  private:
-  raft_peer_actor raft_peer_;
   change_handler on_change_;
   bool is_open_ = true;
 };
 
-raft_client::raft_client(caf::actor_system& system, const sync_needs& needs,
-                         change_handler on_change)
-    : followers_(needs.catalog_followers),
+raft_client::raft_client(const node_context& node, change_handler on_change)
+    : followers_(node.catalog_followers),
       // Hidden: the system must not wait for it if its thread stops before it has exited.
-      handle_(caf::actor_cast<caf::actor>(system.spawn<actor, caf::hidden>(
-          std::ref(*needs.home), needs.raft_peer, std::move(on_change)))),
+      handle_(caf::actor_cast<caf::actor>(
+          node.system->spawn<actor, caf::hidden>(node, std::move(on_change)))),
       actor_(static_cast<actor*>(caf::actor_cast<caf::abstract_actor*>(handle_))) {
   followers_->add_reader();
   // It is in the state machine's mailbox before any entry that is proposed from here on.
-  actor_->send(needs.state_machine, m::SubscribeToChanges());
+  actor_->send(node.state_machine, m::SubscribeToChanges());
 }
 
 raft_client::~raft_client() {

@@ -9,14 +9,14 @@
 
 namespace troupe::actors::peering {
 
-// Used on `needs.home` only. No callback runs once it is destroyed.
+// Used on the context's thread only. No callback runs once it is destroyed.
 class raft_client {
  public:
   using change_handler = std::function<void(const messages::ChangeSet&)>;
   using commit_handler = std::function<void(const messages::result<void>&)>;
 
   // Every change after the first committed proposal reaches `on_change`, with its catalog rows.
-  raft_client(caf::actor_system& system, const sync_needs& needs, change_handler on_change);
+  raft_client(const node_context& node, change_handler on_change);
   ~raft_client();
   raft_client(const raft_client&) = delete;
   raft_client& operator=(const raft_client&) = delete;

@@ -35,9 +35,9 @@ void note_config_topic(const std::string& topic, catalog_changes& changes) {
 // What the sessions of a server share. It exists while there is one.
 class session_group : public std::enable_shared_from_this<session_group> {
  public:
-  session_group(caf::actor_system& system, sync_needs needs)
-      : needs_(std::move(needs)),
-        raft_(system, needs_, [this](const m::ChangeSet& change) { on_change(change); }) {
+  explicit session_group(node_context node)
+      : node_(std::move(node)),
+        raft_(node_, [this](const m::ChangeSet& change) { on_change(change); }) {
     mesh_.touch_all();
   }
 
@@ -45,7 +45,7 @@ class session_group : public std::enable_shared_from_this<session_group> {
     wake();
     return members_.emplace_back(std::make_shared<peer_replication>(
         peering, channel,
-        peer_replication::shared_parts{&raft_, &mesh_, [this] { wake(); }, needs_.datacenter}));
+        peer_replication::shared_parts{&raft_, &mesh_, [this] { wake(); }, node_.datacenter}));
   }
 
   void remove(const std::shared_ptr<peer_replication>& member) { std::erase(members_, member); }
@@ -97,7 +97,7 @@ class session_group : public std::enable_shared_from_this<session_group> {
   void wake() {
     if (std::exchange(is_awake_, true))
       return;
-    needs_.home->post([weak = weak_from_this()] {
+    node_.thread->post([weak = weak_from_this()] {
       if (const auto self = weak.lock())
         self->take_turn();
     });
@@ -106,7 +106,7 @@ class session_group : public std::enable_shared_from_this<session_group> {
   // One slice for the index and for each session, all of one state.
   void take_turn() {
     is_awake_ = false;
-    const auto txn = storage::read_transaction::open(*needs_.state);
+    const auto txn = storage::read_transaction::open(*node_.state);
     if (!txn) {
       for (const auto& member : members_)
         member->fail("failed to read the catalog: " + txn.error().detail);
@@ -135,7 +135,7 @@ class session_group : public std::enable_shared_from_this<session_group> {
     return !mesh_.is_current();
   }
 
-  sync_needs needs_;
+  node_context node_;
   raft_client raft_;
   mesh_index mesh_;
   std::vector<std::shared_ptr<peer_replication>> members_;
@@ -164,13 +164,12 @@ class grouped_session final : public sync_session {
 
 }  // namespace
 
-sync_factory make_sync_factory(caf::actor_system& system, sync_needs needs) {
-  return [&system, needs = std::move(needs),
-          current = std::make_shared<std::weak_ptr<session_group>>()](
+sync_factory make_sync_factory(const node_context& node) {
+  return [node, current = std::make_shared<std::weak_ptr<session_group>>()](
              const m::Peering& peering, sync_channel& channel) -> std::unique_ptr<sync_session> {
     auto group = current->lock();
     if (!group)
-      *current = group = std::make_shared<session_group>(system, needs);
+      *current = group = std::make_shared<session_group>(node);
     return std::make_unique<grouped_session>(std::move(group), peering, channel);
   };
 }
