@@ -45,9 +45,7 @@ using agent_self_actor =
                      caf::replies_to<m::AgentHostQuery>::with<m::AgentHost>>;
 
 // Turns HTTP requests of its io_thread's connections into messages and answers into responses.
-using gateway_actor = caf::typed_actor<
-    // INTERNAL: time limits are looked at.
-    caf::reacts_to<m::GatewayTick>>;
+using gateway_actor = background_actor;
 
 // Turns DNS questions of its io_thread's sockets into messages and answers into packets.
 using dns_actor = caf::typed_actor<

@@ -10,7 +10,6 @@
 #include "actors/rpc/admission/admission_queue.hpp"
 #include "actors/rpc/hold_timeout.hpp"
 #include "actors/runtime/errors.hpp"
-#include "actors/runtime/next_tick.hpp"
 #include "actors/runtime/outside.hpp"
 #include "actors/system/spare_blocks.hpp"
 #include "gateway/http/audit/record.hpp"
@@ -109,12 +108,12 @@ void serve_ui_file(gateway& self, exchange& what) {
 
 }  // namespace
 
-gateway::gateway(caf::actor_config& config, actors::io_thread& home, gateway_options options,
-                 gateway_needs needs, std::uint8_t lane)
-    : relay_actor(config, home),
+gateway::gateway(caf::actor_config& config, const actors::node_context& node,
+                 gateway_options options, gateway_needs needs, std::uint8_t lane)
+    : relay_actor(config, node),
       options_(std::move(options)),
       needs_(std::move(needs)),
-      targets_{caf::actor_cast<caf::actor>(needs_.router),
+      targets_{caf::actor_cast<caf::actor>(node_.router),
                caf::actor_cast<caf::actor>(needs_.registry),
                caf::actor_cast<caf::actor>(needs_.self),
                caf::actor_cast<caf::actor>(needs_.node),
@@ -128,8 +127,8 @@ gateway::gateway(caf::actor_config& config, actors::io_thread& home, gateway_opt
                needs_.cluster_monitor},
       api_lines_{api_lines_for("deny", options_), api_lines_for("allow", options_)},
       lane_(lane),
-      admission_(std::make_shared<actors::admission::admission_queue>(home)),
-      times_(actors::process_metrics()) {
+      admission_(std::make_shared<actors::admission::admission_queue>(*node.thread)),
+      times_(*node.metrics) {
   if (!needs_.shared)
     needs_.shared = std::make_shared<actors::shared_answers>();
   api_response configured;
@@ -139,19 +138,16 @@ gateway::gateway(caf::actor_config& config, actors::io_thread& home, gateway_opt
 }
 
 gateway::behavior_type gateway::make_behavior() {
-  tick_later();
-  return {
-      // From itself.
-      [this](const messages::GatewayTick&) { on_tick(); },
-  };
+  every(std::chrono::seconds{1}, [this] { on_tick(); });
+  return actors::no_messages();
 }
 
 // -- for connections -----------------------------------------------------------
 
 beginning gateway::begin(exchange& what) {
   auto& request = what.request;
-  if (needs_.access && needs_.access->wants_to_be_told())
-    options_.acl_enabled = needs_.access->enabled();
+  if (node_.access && node_.access->wants_to_be_told())
+    options_.acl_enabled = node_.access->enabled();
   auto admitted = admit(request, options_);
   request.acl_default_policy = default_allow() ? "allow" : "deny";
   what.run = admitted.run;
@@ -182,7 +178,7 @@ void gateway::handle(exchange& what) {
   what.may_block = false;
   what.asked = target::router;
   what.parse_elsewhere = is_slow_to_parse(what.request) ? &parse_on_worker : nullptr;
-  what.began = system().clock().now();
+  what.began = now();
   const auto& request = what.request;
   if (!request.own_asker.empty())
     return isolate(what, [&] { run_admitted(what); });
@@ -206,7 +202,7 @@ void gateway::run_admitted(exchange& what) {
       return what.run(*this, what);
     // A client that has just joined must not say that ACLs are off before its servers have.
     return when_known({}, [this, ticket = wait(what, actors::timeout_after_hold({}))] {
-      options_.acl_enabled = needs_.access->enabled();
+      options_.acl_enabled = node_.access->enabled();
       if (auto* waiting = take(ticket))
         isolate(*waiting, [&] { waiting->run(*this, *waiting); });
     });
@@ -429,7 +425,7 @@ void gateway::note_finished(const exchange& what) {
   std::ranges::replace(serving_, &what, nullptr);
   if (what.run == nullptr)  // a file of the UI that failed
     return;
-  const auto latency = system().clock().now() - what.began;
+  const auto latency = now() - what.began;
   times_.add(*what.found, what.request.method, latency);
   (void)actors::completes(actors::fault_area::http, "the request log",
                           [&] { log_finished(what.request, latency); });
@@ -447,15 +443,6 @@ void gateway::respond_with(exchange& what, api_response head, std::unique_ptr<bo
   what.respond_with(std::move(head), std::move(body));
 }
 
-// By the io_thread's timer, which ends with the thread. CAF's clock would go on to wake an actor
-// whose thread is gone.
-void gateway::tick_later() {
-  home().post_after(actors::until_next_second(actors::steady_now()),
-                    [self = caf::actor_cast<actors::gateway_actor>(this)] {
-                      caf::anon_send(self, messages::GatewayTick{});
-                    });
-}
-
 // The targets keep time limits of their own; this is for one that broke its promise.
 void gateway::on_tick() {
   ++tick_;
@@ -464,7 +451,7 @@ void gateway::on_tick() {
     measure_callers();
     actors::process_spare_blocks.release();
   }
-  needs_.shared->sweep(system().clock().now());
+  needs_.shared->sweep(now());
   // By place: an answer may let a connection's next request in, which grows the list.
   // NOLINTNEXTLINE(modernize-loop-convert)
   for (std::size_t place = 0; place < waiters_.size(); ++place) {
@@ -475,7 +462,6 @@ void gateway::on_tick() {
       continue;
     fail(*what, {messages::errc::timed_out, "rpc error: request timed out"});
   }
-  tick_later();
 }
 
 // -- for serve.hpp -----------------------------------------------------------------
@@ -570,9 +556,9 @@ void not_available(gateway& self, exchange& what, actors::resource of, actors::a
                     wanted, [&self](exchange& allowed) { not_available(self, allowed); });
 }
 
-spawned_gateway spawn_gateway(caf::actor_system& system, actors::io_thread& home,
-                              gateway_options options, gateway_needs needs, std::uint8_t lane) {
-  auto handle = system.spawn<gateway>(std::ref(home), std::move(options), std::move(needs), lane);
+spawned_gateway spawn_gateway(const actors::node_context& node, gateway_options options,
+                              gateway_needs needs, std::uint8_t lane) {
+  auto handle = node.system->spawn<gateway>(node, std::move(options), std::move(needs), lane);
   auto* actor = static_cast<gateway*>(caf::actor_cast<caf::abstract_actor*>(handle));
   return {handle, std::shared_ptr<http_gateway>(actor, [handle](http_gateway*) {})};
 }

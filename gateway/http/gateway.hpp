@@ -29,6 +29,7 @@
 #include "actors/runtime/relay_actor.hpp"
 #include "gateway/http/endpoint.hpp"
 #include "gateway/http/exchange.hpp"
+#include "gateway/http/gateway_needs.hpp"
 #include "gateway/http/gateway_options.hpp"
 #include "gateway/http/request_times.hpp"
 #include "gateway/http/serve.hpp"
@@ -40,30 +41,10 @@ class admission_queue;
 
 namespace troupe::gateway {
 
-struct gateway_needs {
-  actors::router_actor router;  // of the same io_thread
-  actors::local_registry_actor registry;
-  actors::agent_self_actor self;
-  actors::node_actor node;
-  actors::request_cache_actor cache{};  // none: every read is asked anew
-  actors::pool_operator_actor pools{};
-  actors::event_actor events{};
-  actors::leaf_keeper_actor leaves{};
-  actors::access_rules access{};  // null: everybody may do everything
-  std::shared_ptr<actors::shared_answers>
-      shared{};  // with the readers of its io_thread; null: there are none
-  actors::state_restorer_actor restorer{};
-  caf::actor proxies{};                                          // a proxy_configs_actor
-  caf::actor xds{};                                              // responds to XdsStatusQuery
-  std::shared_ptr<const actors::published_services> services{};  // null: the registry is asked
-  caf::actor problems{};                                         // responds to LocalProblemsQuery
-  caf::actor cluster_monitor{};
-};
-
 class gateway : public actors::relay_actor<actors::gateway_actor>, public http_gateway {
  public:
   // `lane` tells the io_threads of a process apart, at most 255 of them.
-  gateway(caf::actor_config& config, actors::io_thread& home, gateway_options options,
+  gateway(caf::actor_config& config, const actors::node_context& node, gateway_options options,
           gateway_needs needs, std::uint8_t lane);
 
   const char* name() const override { return "gateway"; }
@@ -166,7 +147,6 @@ class gateway : public actors::relay_actor<actors::gateway_actor>, public http_g
   std::size_t body_bytes_max(const api_request& request) const;
   void resolve_open_requests();
   void measure_callers();
-  void tick_later();
   void on_tick();
 
   gateway_options options_;
@@ -193,7 +173,7 @@ struct spawned_gateway {
   std::shared_ptr<http_gateway> entry;
 };
 
-spawned_gateway spawn_gateway(caf::actor_system& system, actors::io_thread& home,
-                              gateway_options options, gateway_needs needs, std::uint8_t lane);
+spawned_gateway spawn_gateway(const actors::node_context& node, gateway_options options,
+                              gateway_needs needs, std::uint8_t lane);
 
 }  // namespace troupe::gateway

@@ -23,13 +23,13 @@ actors::token_relay* lagging_access(const actors::access_rules& rules,
 }  // namespace
 
 bool gateway::default_allow() const {
-  if (needs_.access && needs_.access->wants_to_be_told())
-    return needs_.access->default_allow();
+  if (node_.access && node_.access->wants_to_be_told())
+    return node_.access->default_allow();
   return options_.acl_default_policy == "allow";
 }
 
 bool gateway::knows(const messages::RequestContext& asked) const {
-  const auto& rules = needs_.access;
+  const auto& rules = node_.access;
   return !rules ||
          (!rules->needs_resolution(asked.token()) && lagging_access(rules, asked) == nullptr &&
           (rules->wants_to_be_told() || rules->find(asked)));
@@ -42,10 +42,10 @@ void gateway::when_known(const messages::RequestContext& asked, const std::funct
   query.mutable_context()->set_token(asked.token());
   query.mutable_context()->set_rate_exempt(true);  // no rate limit may delay a revocation
   // A server catches up with the leader or the primary datacenter on the way to the response.
-  const bool is_client = needs_.access->wants_to_be_told();
+  const bool is_client = node_.access->wants_to_be_told();
   if (is_client)
     query.mutable_options()->mutable_cache()->set_must_revalidate(true);
-  auto* lagging = lagging_access(needs_.access, asked);
+  auto* lagging = lagging_access(node_.access, asked);
   if (lagging != nullptr)
     query.mutable_options()->set_consistency(messages::STALE);
   // A lagging server's metrics are needed most when no other server responds.
@@ -64,21 +64,21 @@ void gateway::when_known(const messages::RequestContext& asked, const std::funct
 // A client stops following tokens that nobody looks up, and a secondary datacenter's server only
 // learns of a change by asking the primary again.
 void gateway::resolve_open_requests() {
-  if (!needs_.access || !needs_.access->enabled())
+  if (!node_.access || !node_.access->enabled())
     return;
   for (const auto& waits : waiters_) {
     if (waits.what == nullptr || !waits.what->may_block || waits.what->asked == target::router)
       continue;
     const auto asked = caller_of(waits.what->request);
-    if (needs_.access->needs_resolution(asked.token()) && resolving_.insert(asked.token()).second)
+    if (node_.access->needs_resolution(asked.token()) && resolving_.insert(asked.token()).second)
       when_known(asked, [this, secret = asked.token()] { resolving_.erase(secret); });
   }
 }
 
 // A client agent forwards most requests without resolving their tokens, so it could not name them.
 void gateway::measure_callers() {
-  actors::admission::measure_heaviest_callers(needs_.access);
-  if (!needs_.access || !needs_.access->enabled())
+  actors::admission::measure_heaviest_callers(node_.access);
+  if (!node_.access || !node_.access->enabled())
     return;
   for (const auto& secret : actors::admission::heavy_tokens()) {
     messages::RequestContext asked;
@@ -96,7 +96,7 @@ void gateway::when_allowed(exchange& what, actors::resource of, const std::strin
     auto* waiting = take(ticket);
     if (waiting == nullptr)
       return;
-    const auto allowed = actors::authorize(needs_.access, asked, of, name, wanted);
+    const auto allowed = actors::authorize(node_.access, asked, of, name, wanted);
     if (allowed)
       isolate(*waiting, [&] { then(*waiting); });
     else

@@ -75,7 +75,7 @@ gateway::accessor_lookup accessor_lookup_of(const gateway::spawned_gateway& spaw
   // The lane keeps the gateway alive.
   return [&resolver = dynamic_cast<gateway::gateway&>(*spawned.entry)](
              const std::string& secret, std::function<void(std::string)> done) {
-    const auto& rules = resolver.needs().access;
+    const auto& rules = resolver.own_node().access;
     if (!rules)
       return done({});
     messages::RequestContext asked;
@@ -138,7 +138,7 @@ http_front::~http_front() {
   close();
 }
 
-messages::result<std::unique_ptr<http_front>> http_front::open(caf::actor_system& system,
+messages::result<std::unique_ptr<http_front>> http_front::open(const actors::node_context& node,
                                                                const agent_config& config,
                                                                http_front_needs needs) {
   auto made = std::make_unique<parts>();
@@ -152,13 +152,11 @@ messages::result<std::unique_ptr<http_front>> http_front::open(caf::actor_system
     auto settings = gateway_options_of(config);
     settings.data_dir = needs.data_dir;
     settings.tokens = needs.tokens;
-    made->gateways.push_back(spawn_gateway(
-        system, thread, std::move(settings),
-        {needs.routers[i], needs.registry, needs.self, needs.node, needs.cache, needs.pools,
-         needs.events, needs.leaves, needs.access, needs.shared.empty() ? nullptr : needs.shared[i],
-         needs.restorer, needs.proxies, needs.xds, needs.services, needs.problems,
-         needs.cluster_monitor},
-        static_cast<std::uint8_t>(i)));
+    auto context = node.on(thread);
+    context.router = needs.routers[i];
+    needs.targets.shared = needs.shared.empty() ? nullptr : needs.shared[i];
+    made->gateways.push_back(
+        spawn_gateway(context, std::move(settings), needs.targets, static_cast<std::uint8_t>(i)));
     lanes.push_back({&thread, made->gateways.back().entry});
     if (!config.audit_sinks.empty())
       lanes.back().audit = std::make_shared<gateway::auditor>(

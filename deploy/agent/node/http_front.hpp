@@ -7,22 +7,22 @@
 #include <vector>
 
 #include <caf/actor.hpp>
-#include <caf/actor_system.hpp>
 
 #include "actors/agent/interface.hpp"
 #include "actors/agent/remote_exec/remote_job.hpp"
 #include "actors/agent/watches/watches.hpp"
 #include "actors/authorization/agent_tokens.hpp"
 #include "actors/cluster/interface.hpp"
-#include "actors/gossip_member/interface.hpp"
 #include "actors/mesh/ca/interface.hpp"
 #include "actors/net/tls_stream.hpp"
 #include "actors/rpc/cache/interface.hpp"
 #include "actors/rpc/results/service_list.hpp"
 #include "actors/rpc/results/shared_answers.hpp"
 #include "actors/runtime/io_thread.hpp"
+#include "actors/runtime/node_context.hpp"
 #include "actors/runtime/shared_number.hpp"
 #include "deploy/agent/config/agent_config.hpp"
+#include "gateway/http/gateway_needs.hpp"
 #include "messages/limits.hpp"
 #include "messages/result.hpp"
 
@@ -31,34 +31,21 @@ namespace troupe::agent {
 struct http_front_needs {
   const std::vector<std::unique_ptr<actors::io_thread>>* threads = nullptr;  // outlive the front
   std::vector<actors::router_actor> routers;  // of these threads, in their order
-  actors::local_registry_actor registry;
-  actors::agent_self_actor self;
-  actors::node_actor node;
-  actors::request_cache_actor cache;
-  actors::pool_operator_actor pools = {};
-  actors::event_actor events = {};
-  actors::leaf_keeper_actor leaves = {};
+  gateway::gateway_needs targets;             // without `shared`
   // Of one address; a reload changes it.
   actors::shared_number connections_per_client_max = 0;
-  actors::access_rules access = {};  // null: everybody may do everything
   std::shared_ptr<actors::agent_tokens> tokens = {};
   actors::net::current_tls tls = {};  // of HTTPS
   // With the readers of each thread; empty on a client agent.
   std::vector<std::shared_ptr<actors::shared_answers>> shared = {};
-  actors::state_restorer_actor restorer = {};
   std::filesystem::path data_dir = {};
-  caf::actor proxies = {};
-  caf::actor xds = {};
-  std::shared_ptr<const actors::published_services> services = {};
-  caf::actor problems = {};
-  caf::actor cluster_monitor = {};
   std::size_t unread_response_bytes = messages::limits::unfetched_answers_bytes_max;
 };
 
 class http_front {
  public:
   // Listens on every address of the configuration. Fails with a line that names the address.
-  static messages::result<std::unique_ptr<http_front>> open(caf::actor_system& system,
+  static messages::result<std::unique_ptr<http_front>> open(const actors::node_context& node,
                                                             const agent_config& config,
                                                             http_front_needs needs);
   ~http_front();  // closes

@@ -12,7 +12,7 @@ namespace {
 // Null for any other token.
 actors::caller_ptr recovery_caller(gateway& self, const api_request& http) {
   const auto& tokens = self.options().tokens;
-  const auto& rules = self.needs().access;
+  const auto& rules = self.own_node().access;
   const auto context = context_of(http);
   if (!tokens || !rules || !rules->enabled() || context.token().empty())
     return nullptr;

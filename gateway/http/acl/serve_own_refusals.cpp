@@ -11,7 +11,7 @@ void serve_own_refusals(gateway& self, exchange& what) {
     return refuse_acl(self, what);
   self.when_allowed(
       what, actors::resource::acl, {}, actors::access::read, [&self](exchange& allowed) {
-        const auto& access = self.needs().access;
+        const auto& access = self.own_node().access;
         const auto own =
             access && access->wants_to_be_told() ? access->refusals() : m::AclRefusals();
         self.respond(allowed, array_response(own.refusals(), allowed.request));

@@ -15,7 +15,7 @@ void serve_callers(gateway& self, exchange& what) {
       return std::round(value * steps) / steps;
     };
     google::protobuf::RepeatedPtrField<messages::CallerLoad> rows;
-    for (const auto& each : actors::admission::heaviest_callers(self.needs().access)) {
+    for (const auto& each : actors::admission::heaviest_callers(self.own_node().access)) {
       auto& row = *rows.Add();
       row.set_origin(each.origin);
       row.set_accessor_id(each.token);

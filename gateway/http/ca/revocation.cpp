@@ -82,7 +82,7 @@ void verify_and_revoke(gateway& self, exchange& what) {
   m::CaRootsQuery query;
   query.mutable_context()->set_datacenter(token->issuer());
   const auto ticket = self.wait(what, note_patience(query, what, self.options()));
-  self.request(self.needs().router, caf::infinite, std::move(query))
+  self.request(self.own_node().router, caf::infinite, std::move(query))
       .then(
           [&self, ticket, text = token->text](const m::CaRoots& roots) {
             auto* waiting = self.take(ticket);

@@ -27,7 +27,7 @@ void ask_each(gateway& self, std::uint64_t ticket, m::UsageQuery query,
   all->missing = static_cast<std::size_t>(datacenters.names_size());
   for (const auto& name : datacenters.names()) {
     query.mutable_context()->set_datacenter(name);
-    self.request(self.needs().router, caf::infinite, query)
+    self.request(self.own_node().router, caf::infinite, query)
         .then(
             [&self, ticket, all](const m::Usage& one) {
               for (const auto& [datacenter, usage] : one.usage())
@@ -55,7 +55,7 @@ void serve_usage(gateway& self, exchange& what) {
   const auto ticket = self.wait(what, note_patience(*query, what, self.options()));
   m::DatacentersQuery datacenters;
   *datacenters.mutable_context() = query->context();
-  self.request(self.needs().router, caf::infinite, std::move(datacenters))
+  self.request(self.own_node().router, caf::infinite, std::move(datacenters))
       .then([&self, ticket, query = *std::move(query)](
                 const m::Datacenters& all) { ask_each(self, ticket, query, all); },
             [&self, ticket](const caf::error& why) {

@@ -25,7 +25,7 @@ void discard_archive(gateway& from, m::ReadArchive request, const std::string& a
   constexpr auto past_the_end = std::uint64_t{1} << 62U;
   request.set_archive(archive);
   request.set_offset(past_the_end);
-  from.request(from.needs().router, caf::infinite, std::move(request))
+  from.request(from.own_node().router, caf::infinite, std::move(request))
       .then([](const m::ArchivePiece&) {}, [](const caf::error&) {});
 }
 
@@ -83,7 +83,7 @@ class archive_stream final : public body_stream {
         alive->more();
       return true;
     };
-    what->from.request(what->from.needs().router, caf::infinite, what->next)
+    what->from.request(what->from.own_node().router, caf::infinite, what->next)
         .then(
             [answered, &from = what->from, asked = what->next](m::ArchivePiece& piece) {
               if (!answered([&](progress& alive) { alive.add(piece); }) && !piece.is_last())
@@ -114,7 +114,7 @@ void save_snapshot(gateway& self, exchange& what) {
   const auto ticket = self.wait(what, whole_state_timeout + answer_margin);
   auto next = first;
   next.mutable_context()->clear_patience_ms();
-  self.request(self.needs().router, caf::infinite, std::move(first))
+  self.request(self.own_node().router, caf::infinite, std::move(first))
       .then(
           [&self, ticket, next = std::move(next)](m::ArchivePiece& piece) {
             auto* waiting = self.take(ticket);
@@ -138,7 +138,7 @@ void save_snapshot(gateway& self, exchange& what) {
 void prepare_restore(const gateway& self, const exchange& what, beginning& start) {
   const auto asked = caller_of(what.request);
   if (self.knows(asked)) {
-    const auto allowed = actors::authorize(self.needs().access, asked, actors::resource::acl, {},
+    const auto allowed = actors::authorize(self.own_node().access, asked, actors::resource::acl, {},
                                            actors::access::write);
     if (!allowed) {
       start.early = render_failure(allowed.error());

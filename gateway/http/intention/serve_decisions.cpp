@@ -23,7 +23,7 @@ namespace {
 
 m::IntentionDefault default_intention(const gateway& self) {
   const auto& policy = self.options().default_intention_policy;
-  const auto& acls = self.needs().access;
+  const auto& acls = self.own_node().access;
   m::IntentionDefault found;
   found.set_allowed(policy.empty() ? self.default_allow() : policy == "allow");
   if (!policy.empty())
@@ -35,7 +35,7 @@ m::IntentionDefault default_intention(const gateway& self) {
 
 // On its first start, a client agent has yet to learn whether its servers deny by default.
 bool is_default_unknown(const gateway& self) {
-  const auto& acls = self.needs().access;
+  const auto& acls = self.own_node().access;
   return self.options().default_intention_policy.empty() && acls && !acls->enabled() &&
          acls->needs_resolution({});
 }

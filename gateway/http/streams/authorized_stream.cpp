@@ -37,7 +37,7 @@ class authorized_stream final : public body_stream {
     std::function<void()> more{};
 
     bool allows() const {
-      return actors::authorize(self.needs().access, context, actors::resource::agent,
+      return actors::authorize(self.own_node().access, context, actors::resource::agent,
                                self.options().node_name, actors::access::read)
           .has_value();
     }
@@ -66,7 +66,7 @@ class authorized_stream final : public body_stream {
 
 std::unique_ptr<body_stream> while_agent_readable(gateway& self, const api_request& request,
                                                   std::unique_ptr<body_stream> body) {
-  if (!self.needs().access)
+  if (!self.own_node().access)
     return body;
   return std::make_unique<authorized_stream>(self, caller_of(request), std::move(body));
 }

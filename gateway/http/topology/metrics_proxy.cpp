@@ -104,7 +104,7 @@ void serve_metrics_proxy(gateway& self, exchange& what) {
     auto* waiting = self.take(ticket);
     if (waiting == nullptr)
       return;
-    if (const auto allowed = authorize_metrics(self.needs().access, caller); !allowed)
+    if (const auto allowed = authorize_metrics(self.own_node().access, caller); !allowed)
       return self.respond(*waiting, render_failure(allowed.error()));
     fetch_metrics(self, *waiting);
   });

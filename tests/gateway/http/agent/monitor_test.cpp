@@ -23,7 +23,7 @@ using testing::http_client;
 class monitor : public ::testing::Test {
  protected:
   monitor() {
-    entry_ = spawn_gateway(system_, thread_, {}, {}, 0);
+    entry_ = spawn_gateway({&system_, &thread_}, {}, {}, 0);
     http_ = std::make_unique<http_server>(std::vector<server_lane>{{&thread_, entry_.entry}},
                                           connection_options{});
     port_ = *http_->listen_tcp("127.0.0.1", 0);

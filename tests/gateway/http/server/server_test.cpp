@@ -136,8 +136,9 @@ class server : public ::testing::Test {
       auto router = system_.spawn(small_router, &seen_);
       routers_.push_back(router);
       auto cache = system_.spawn([this] { return small_cache(&seen_); });
-      entries_.push_back(spawn_gateway(system_, *threads_.back(), options_,
-                                       {router, {}, {}, {}, cache}, static_cast<std::uint8_t>(i)));
+      entries_.push_back(
+          spawn_gateway({.system = &system_, .thread = threads_.back().get(), .router = router},
+                        options_, {{}, {}, {}, cache}, static_cast<std::uint8_t>(i)));
       made.push_back({threads_.back().get(), entries_.back().entry});
     }
     http_ = std::make_unique<http_server>(made, limits);
