@@ -48,9 +48,7 @@ using agent_self_actor =
 using gateway_actor = background_actor;
 
 // Turns DNS questions of its io_thread's sockets into messages and answers into packets.
-using dns_actor = caf::typed_actor<
-    // INTERNAL: time limits are looked at.
-    caf::reacts_to<m::DnsTick>>;
+using dns_actor = background_actor;
 
 // The root of the tree: what is asked of the node as a whole. Detached: it reads files.
 using node_actor = caf::typed_actor<

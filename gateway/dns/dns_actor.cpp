@@ -7,7 +7,6 @@
 
 #include "actors/cluster_view/seen_state.hpp"
 #include "actors/runtime/isolation.hpp"
-#include "actors/runtime/next_tick.hpp"
 #include "actors/runtime/outside.hpp"
 #include "gateway/dns/names.hpp"
 #include "gateway/dns/stale_fallback.hpp"
@@ -28,8 +27,8 @@ namespace {
 constexpr auto tick_interval = 1s;
 
 // Changes when the cluster is replaced, recovered or rolled back. Never 0.
-std::uint64_t known_cluster(const dns_settings& settings) {
-  return actors::process_seen_state().epoch(settings.datacenter) + 1;
+std::uint64_t known_cluster(const actors::node_context& node, const dns_settings& settings) {
+  return node.seen->epoch(settings.datacenter) + 1;
 }
 
 actors::metric_name metric(const char* path, const dns_settings& settings) {
@@ -65,31 +64,30 @@ bool has_answers(const std::vector<std::uint8_t>& response) {
 
 }  // namespace
 
-dns_lane::dns_lane(caf::actor_config& config, actors::io_thread& home, dns_settings settings,
-                   dns_needs needs)
-    : io_actor(config, home),
+dns_lane::dns_lane(caf::actor_config& config, const actors::node_context& node,
+                   dns_settings settings, dns_needs needs)
+    : io_actor(config, node),
       settings_(std::move(settings)),
       needs_(std::move(needs)),
-      random_(needs_.random_seed),
+      random_(node_.random_seed()),
       recursing_(limits::dns_recursions_per_client_s, limits::dns_recursions_per_client_burst),
-      domain_queries_(
-          needs_.metrics->sample(metric("dns.domain_query", settings_),
-                                 "Time to serve a forward DNS query, in milliseconds.")),
+      domain_queries_(node_.metrics->sample(metric("dns.domain_query", settings_),
+                                            "Time to serve a forward DNS query, in milliseconds.")),
       pointer_queries_(
-          needs_.metrics->sample(metric("dns.ptr_query", settings_),
-                                 "Time to serve a reverse (PTR) DNS query, in milliseconds.")),
-      stale_answers_(needs_.metrics->counter(
+          node_.metrics->sample(metric("dns.ptr_query", settings_),
+                                "Time to serve a reverse (PTR) DNS query, in milliseconds.")),
+      stale_answers_(node_.metrics->counter(
           metric("dns.stale_queries", settings_),
           "DNS lookups served by a server that had no contact with the leader for 5 s.")),
-      stale_responses_(needs_.metrics->counter(
+      stale_responses_(node_.metrics->counter(
           metric("dns.stale_responses", settings_),
           "DNS responses built from the agent's last results, because no server confirmed them.")),
-      stale_ages_(needs_.metrics->sample(metric("dns.stale_age", settings_),
-                                         "Age of the data in a stale DNS response, in seconds.")),
+      stale_ages_(node_.metrics->sample(metric("dns.stale_age", settings_),
+                                        "Age of the data in a stale DNS response, in seconds.")),
       late_(limits::dns_message_bytes_max) {
   for (const auto& each : settings_.domains)
     domains_.emplace_back(each.labels.begin(), each.labels.end());
-  recursion_ = std::make_unique<recursion>(home.context(), settings_, actors::random_seed());
+  recursion_ = std::make_unique<recursion>(node.thread->context(), settings_, node.random_seed());
 }
 
 void dns_lane::reconfigure(dns_settings settings) {
@@ -108,18 +106,15 @@ void dns_lane::reconfigure(dns_settings settings) {
     for (auto& [key, search] : searches_)
       search.may_cache = false;
     if (needs_.fallback)
-      needs_.fallback->review(settings_, known_cluster(settings_));
+      needs_.fallback->review(settings_, known_cluster(node_, settings_));
     applied.count_down();
   });
   applied.wait();
 }
 
 dns_lane::behavior_type dns_lane::make_behavior() {
-  wake_at(now() + tick_interval);
-  return {
-      // From itself.
-      [this](const m::DnsTick&) { on_tick(); },
-  };
+  tick_.fire_by(now() + tick_interval);
+  return actors::no_messages();
 }
 
 void dns_lane::on_exit() {
@@ -127,7 +122,6 @@ void dns_lane::on_exit() {
   searches_.clear();
   pending_.clear();
   waiting_ = 0;
-  needs_.router = nullptr;
   needs_.cache = nullptr;
   needs_.fallback = nullptr;
 }
@@ -153,7 +147,7 @@ handled dns_lane::answer(packet_view packet, const asker& who, std::span<std::ui
 handled dns_lane::answer_packet(packet_view packet, const asker& who, std::span<std::uint8_t> out,
                                 std::size_t& bytes) {
   const auto outcome = read_question(packet, question_);
-  if (outcome == verdict::silence || !needs_.router)
+  if (outcome == verdict::silence || !node_.router)
     return handled::ignored;
   if (outcome != verdict::answer) {
     static constexpr reply_code codes[] = {reply_code::ok,           reply_code::ok,
@@ -485,33 +479,21 @@ void dns_lane::fail_pending(std::uint64_t answer) {
 
 // -- time ------------------------------------------------------------------------------
 
-// By the io_thread's timer, which ends with the thread. All searches share the earliest one.
-void dns_lane::wake_at(time_point at) {
-  if (at >= timer_at_)
-    return;
-  timer_at_ = at;
-  home().post_after(at - now(), [self = caf::actor_cast<actors::dns_actor>(this)] {
-    caf::anon_send(self, m::DnsTick{});
-  });
-}
-
 void dns_lane::on_tick() {
   const auto at = now();
-  if (timer_at_ <= at)
-    timer_at_ = time_point::max();
   release_overdue();
   if (at >= next_sweep_)
     sweep(at);
-  wake_at(next_sweep_);
+  tick_.fire_by(next_sweep_);
 }
 
 void dns_lane::sweep(time_point at) {
-  next_sweep_ = at + actors::until_next_second(at);
+  next_sweep_ = actors::aligned_tick(at, std::chrono::seconds{1});
   invalid_token_.reset();
   if (needs_.fallback)
-    needs_.fallback->review(settings_, known_cluster(settings_));
+    needs_.fallback->review(settings_, known_cluster(node_, settings_));
   unix_time_s_ = unix_time_s();
-  health_.review_token(needs_.access, settings_, at);
+  health_.review_token(node_.access, settings_, at);
   kept_.sweep(at);
   std::vector<std::uint64_t> late_answers;
   for (const auto& [answer, waiting] : pending_)
@@ -528,9 +510,8 @@ std::uint32_t dns_lane::unix_time_s() {
   return static_cast<std::uint32_t>(actors::unix_now_ns() / 1'000'000'000);
 }
 
-spawned_dns spawn_dns(caf::actor_system& system, actors::io_thread& home, dns_settings settings,
-                      dns_needs needs) {
-  auto handle = system.spawn<dns_lane>(std::ref(home), std::move(settings), std::move(needs));
+spawned_dns spawn_dns(const actors::node_context& node, dns_settings settings, dns_needs needs) {
+  auto handle = node.system->spawn<dns_lane>(node, std::move(settings), std::move(needs));
   auto* actor = static_cast<dns_lane*>(caf::actor_cast<caf::abstract_actor*>(handle));
   return {handle, std::shared_ptr<dns_entry>(actor, [handle](dns_entry*) {})};
 }

@@ -21,6 +21,7 @@
 #include <caf/actor_system.hpp>
 
 #include "actors/agent/interface.hpp"
+#include "actors/cluster_view/seen_state.hpp"
 #include "actors/rpc/cache/interface.hpp"
 #include "actors/runtime/io_actor.hpp"
 #include "actors/telemetry/metrics.hpp"
@@ -39,20 +40,16 @@ class stale_fallback;
 struct lookup_result;
 
 struct dns_needs {
-  actors::router_actor router;  // of the same io_thread
-  std::uint64_t random_seed = 0;
   actors::request_cache_actor cache{};  // none: every look-up is asked anew
-  actors::metrics_registry* metrics = &actors::process_metrics();
   // Null on a server, which has the catalog. Only there do callers bring their own tokens.
   std::shared_ptr<stale_fallback> fallback{};
-  actors::access_rules access{};  // null: ACLs deny nothing
   // True while a shared DNS token may exist that this agent has not fetched yet.
   std::shared_ptr<const std::atomic<bool>> awaits_token{};
 };
 
 class dns_lane : public actors::io_actor<actors::dns_actor>, public dns_entry {
  public:
-  dns_lane(caf::actor_config& config, actors::io_thread& home, dns_settings settings,
+  dns_lane(caf::actor_config& config, const actors::node_context& node, dns_settings settings,
            dns_needs needs);
 
   const char* name() const override { return "dns"; }
@@ -164,13 +161,12 @@ class dns_lane : public actors::io_actor<actors::dns_actor>, public dns_entry {
   void fail_pending(std::uint64_t answer);
 
   // -- time
-  void wake_at(time_point at);
   void sweep(time_point at);
+  bool is_out_of_touch() const { return node_.seen->age().count() > 0; }
   void on_tick();
   static std::uint32_t unix_time_s();
   void count();
   void note_outcome(const messages::result<shared_findings>& rows);
-  time_point now() const { return system().clock().now(); }
 
   dns_settings settings_;
   dns_needs needs_;
@@ -192,7 +188,7 @@ class dns_lane : public actors::io_actor<actors::dns_actor>, public dns_entry {
   actors::counter_metric& stale_responses_;
   actors::sample_metric& stale_ages_;
   time_point next_sweep_;
-  time_point timer_at_ = time_point::max();   // the earliest that is set
+  actors::timer tick_{*this, [this] { on_tick(); }};  // all searches share it
   std::optional<std::string> invalid_token_;  // not to be resolved again before the next tick
   std::uint32_t unix_time_s_ = unix_time_s();
 
@@ -213,8 +209,7 @@ struct spawned_dns {
   std::shared_ptr<dns_entry> entry;
 };
 
-spawned_dns spawn_dns(caf::actor_system& system, actors::io_thread& home, dns_settings settings,
-                      dns_needs needs);
+spawned_dns spawn_dns(const actors::node_context& node, dns_settings settings, dns_needs needs);
 
 // Replaces dns_config and the recursors, and waits until they apply. Pending queries go on. Call it
 // from another thread while the io_thread runs. Does nothing for an empty `dns`.

@@ -85,10 +85,6 @@ bool may_lack_rows(const m::QueryMeta& meta) {
          !meta.gaps().unreachable().empty() || !meta.gaps().denied().empty();
 }
 
-bool is_out_of_touch() {
-  return actors::process_seen_state().age().count() > 0;
-}
-
 m::failure lookup_timeout() {
   return {m::errc::timed_out, "the lookup timed out"};
 }
@@ -307,7 +303,7 @@ void dns_lane::resolve_and_ask(wanted what, row_search& search) {
   const bool resolves =
       sent->token != invalid_token_ && needs_.fallback->needs_resolution(sent->token);
   search.stale_at = search.began + admit(*sent);
-  wake_at(search.stale_at);
+  tick_.fire_by(search.stale_at);
   if (!resolves)
     return ask(sent);
   m::AclRightsQuery query;
@@ -331,11 +327,11 @@ void dns_lane::ask(const shared_lookup& sent) {
     auto query = read_query<m::NodeServicesQuery>(*sent);
     query.set_node(asked_.name);
     query.mutable_options()->set_peer(asked_.peer);
-    return ask_for_rows(needs_.router, std::move(query), sent, digest_node{});
+    return ask_for_rows(node_.router, std::move(query), sent, digest_node{});
   }
   if (what == wanted::pointers) {
     auto search = std::make_shared<pointer_search<dns_lane>>(
-        *this, needs_.router, read_query<m::NodesQuery>(*sent), asked_.address);
+        *this, node_.router, read_query<m::NodesQuery>(*sent), asked_.address);
     return search->run([this, sent](m::result<findings> rows, const m::QueryMeta& meta) {
       if (rows)
         on_rows(*sent, std::make_shared<const findings>(*std::move(rows)), meta);
@@ -347,7 +343,7 @@ void dns_lane::ask(const shared_lookup& sent) {
     auto query = read_query<m::ServiceHealthQuery>(*sent);
     query.mutable_selection()->set_service(servers_service);
     query.mutable_context()->clear_datacenter();
-    return ask_for_rows(needs_.router, std::move(query), sent, digest_nameservers{});
+    return ask_for_rows(node_.router, std::move(query), sent, digest_nameservers{});
   }
   if (what == wanted::datacenters)
     return ask_for_datacenters(sent);
@@ -358,7 +354,7 @@ void dns_lane::ask(const shared_lookup& sent) {
     query.mutable_datacenters()->Swap(options.mutable_sources());
     query.set_agent_node(settings_.node_name);
     query.set_source_address(address_text(sent->client));
-    return ask_for_rows(needs_.router, std::move(query), sent, digest_query{});
+    return ask_for_rows(node_.router, std::move(query), sent, digest_query{});
   }
   ask_for_instances(sent);
 }
@@ -366,7 +362,7 @@ void dns_lane::ask(const shared_lookup& sent) {
 void dns_lane::ask_for_datacenters(const shared_lookup& sent) {
   auto query = read_query<m::DatacentersQuery>(*sent);
   query.mutable_context()->clear_datacenter();
-  request(needs_.router, caf::infinite, std::move(query))
+  request(node_.router, caf::infinite, std::move(query))
       .then(
           [this, sent](const m::Datacenters& known) {
             auto rows = std::make_shared<findings>();
@@ -400,7 +396,7 @@ void dns_lane::ask_for_instances(const shared_lookup& sent) {
 template <class Query, class Digest>
 void dns_lane::ask_by_cache(Query query, const shared_lookup& sent, const Digest& digest) {
   if (!settings_.use_cache || !needs_.cache)
-    return ask_for_rows(needs_.router, std::move(query), sent, digest);
+    return ask_for_rows(node_.router, std::move(query), sent, digest);
   query.mutable_options()->mutable_cache()->set_use(true);
   query.mutable_options()->mutable_cache()->set_max_age_s(settings_.cache_age_max.count());
   ask_for_rows(needs_.cache, std::move(query), sent, digest);
@@ -545,7 +541,7 @@ void dns_lane::release_overdue() {
     else if (!search.is_overdue || !search.questions.empty() || !search.targets.empty())
       due.push_back(key);
   }
-  wake_at(std::max(next, at + stale_timer_resolution));
+  tick_.fire_by(std::max(next, at + stale_timer_resolution));
   for (const auto& key : due) {
     auto& search = searches_.at(key);
     if (!std::exchange(search.is_overdue, true))

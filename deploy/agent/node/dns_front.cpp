@@ -4,6 +4,7 @@
 
 #include <caf/send.hpp>
 
+#include "actors/authorization/authorize.hpp"
 #include "actors/runtime/outside.hpp"
 #include "deploy/agent/node/dns_resolvers.hpp"
 #include "deploy/agent/node/dns_settings.hpp"
@@ -88,7 +89,7 @@ dns_front::~dns_front() {
   close();
 }
 
-result<std::unique_ptr<dns_front>> dns_front::open(caf::actor_system& system,
+result<std::unique_ptr<dns_front>> dns_front::open(const actors::node_context& node,
                                                    const agent_config& config,
                                                    dns_front_needs needs) {
   std::unique_ptr<dns_front> front(new dns_front(std::make_unique<parts>()));
@@ -101,20 +102,18 @@ result<std::unique_ptr<dns_front>> dns_front::open(caf::actor_system& system,
     return settings.error();
   if (config.acl.enabled || !config.server)
     settings->tokens = needs.tokens;
-  const auto fallback = config.server || !needs.access
-                            ? nullptr
-                            : std::make_shared<dns::stale_fallback>(needs.access);
+  const auto fallback =
+      config.server || !node.access ? nullptr : std::make_shared<dns::stale_fallback>(node.access);
   std::vector<dns::dns_server_lane> lanes;
   auto& actors = front->parts_->actors;
   for (std::size_t i = 0; i < needs.threads->size(); ++i) {
     auto& thread = *(*needs.threads)[i];
-    actors.push_back(dns::spawn_dns(system, thread, *settings,
-                                    {.router = needs.routers[i],
-                                     .random_seed = actors::random_seed(),
-                                     .cache = needs.cache,
-                                     .fallback = fallback,
-                                     .access = config.acl.enforce ? needs.access : nullptr,
-                                     .awaits_token = needs.awaits_token}));
+    auto context = node.on(thread);
+    context.router = needs.routers[i];
+    if (!config.acl.enforce)
+      context.access = nullptr;
+    actors.push_back(
+        dns::spawn_dns(context, *settings, {needs.cache, fallback, needs.awaits_token}));
     lanes.push_back({&thread, actors.back().entry});
   }
   front->parts_->server = std::make_unique<dns::dns_server>(std::move(lanes));

@@ -6,13 +6,11 @@
 #include <memory>
 #include <vector>
 
-#include <caf/actor_system.hpp>
-
 #include "actors/authorization/agent_tokens.hpp"
-#include "actors/authorization/authorize.hpp"
 #include "actors/net/tls_stream.hpp"
 #include "actors/rpc/cache/interface.hpp"
 #include "actors/runtime/io_thread.hpp"
+#include "actors/runtime/node_context.hpp"
 #include "deploy/agent/config/agent_config.hpp"
 #include "messages/result.hpp"
 
@@ -27,7 +25,6 @@ struct dns_front_needs {
   std::shared_ptr<const actors::agent_tokens> tokens = {};
   actors::net::current_tls tls = {};   // of DNS over TLS
   dns_resolvers* resolvers = nullptr;  // gets the actors
-  actors::access_rules access = {};
   std::shared_ptr<const std::atomic<bool>> awaits_token = {};
 };
 
@@ -38,7 +35,7 @@ class dns_front {
 
   // Listens on every address of the configuration; on none with a negative port. Fails with a line
   // that names the address or the setting.
-  static messages::result<std::unique_ptr<dns_front>> open(caf::actor_system& system,
+  static messages::result<std::unique_ptr<dns_front>> open(const actors::node_context& node,
                                                            const agent_config& config,
                                                            dns_front_needs needs);
   ~dns_front();  // closes

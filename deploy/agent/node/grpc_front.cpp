@@ -55,8 +55,8 @@ std::unique_ptr<actors::net::byte_stream> refuse_without_certificate(
 }
 
 // A resolver of its own, because the DNS port may be closed.
-gateway::dns::spawned_dns spawn_grpc_dns(caf::actor_system& system, actors::io_thread& home,
-                                         const agent_config& config, gateway::dns::dns_needs needs,
+gateway::dns::spawned_dns spawn_grpc_dns(actors::node_context node, const agent_config& config,
+                                         gateway::dns::dns_needs needs,
                                          std::shared_ptr<const actors::agent_tokens> tokens) {
   auto settings = dns_settings_of(config);
   if (!settings) {
@@ -65,7 +65,8 @@ gateway::dns::spawned_dns spawn_grpc_dns(caf::actor_system& system, actors::io_t
   }
   if (config.acl.enabled)
     settings->tokens = std::move(tokens);
-  return gateway::dns::spawn_dns(system, home, *std::move(settings), std::move(needs));
+  node.access = nullptr;  // the gRPC service checks the caller
+  return gateway::dns::spawn_dns(node, *std::move(settings), std::move(needs));
 }
 
 }  // namespace
@@ -103,6 +104,8 @@ void api_listeners::open_grpc() {
 void api_listeners::start_grpc() {
   gateway::grpc::method_table methods;
   auto& home = *host.threads.back();
+  auto context = host.context.on(home);
+  context.router = rpc.routers.back();
   xds = host.own(gateway::xds::spawn_ads(
       *host.system, home,
       {.datacenter = config.datacenter,
@@ -116,9 +119,7 @@ void api_listeners::start_grpc() {
        .tokens = security.tokens},
       methods));
   if (config.server && (config.ports.grpc > 0 || grpc_tls_api_port(config) > 0)) {
-    const auto resolver =
-        spawn_grpc_dns(*host.system, home, config,
-                       {rpc.routers.back(), actors::random_seed(), rpc.cache}, security.tokens);
+    const auto resolver = spawn_grpc_dns(context, config, {rpc.cache}, security.tokens);
     local.resolvers.add(resolver);
     host.own(
         gateway::grpc::spawn_services(*host.system, home,

@@ -41,10 +41,9 @@ messages::result<void> api_listeners::start_http() {
 }
 
 messages::result<void> api_listeners::start_dns() {
-  auto names =
-      dns_front::open(*host.system, config,
-                      {&host.threads, rpc.routers, rpc.cache, security.tokens, security.tls.dns,
-                       &local.resolvers, security.access, local.awaits_dns_token});
+  auto names = dns_front::open(host.context, config,
+                               {&host.threads, rpc.routers, rpc.cache, security.tokens,
+                                security.tls.dns, &local.resolvers, local.awaits_dns_token});
   if (!names)
     return names.error();
   dns = std::move(*names);
