@@ -14,16 +14,6 @@
 
 namespace troupe::actors {
 
-// Sends `self` a Message whenever permissions may have changed. The subscription keeps the actor
-// alive until it is told to exit, which destroys its state.
-template <class Message, class Self>
-access_control::subscription send_on_change(const access_rules& rules, Self* self) {
-  if (!rules)
-    return nullptr;
-  return rules->subscribe(
-      [to = caf::actor_cast<caf::actor>(self)] { caf::anon_send(to, Message{}); });
-}
-
 // Runs `work` on the actor whenever permissions may have changed. The subscription keeps the actor
 // alive until it is told to exit, which destroys its state.
 inline access_control::subscription on_access_change(actor_services& actor,

@@ -106,18 +106,13 @@ void api_listeners::start_grpc() {
   auto& home = *host.threads.back();
   auto context = host.context.on(home);
   context.router = rpc.routers.back();
-  xds = host.own(gateway::xds::spawn_ads(
-      *host.system, home,
-      {.datacenter = config.datacenter,
-       .node = config.node_name,
-       .is_server = config.server,
-       .configs = caf::actor_cast<actors::proxy_configs_actor>(local.mesh->load()->configs),
-       .router = rpc.routers.back(),
+  xds = gateway::xds::start(
+      context,
+      {.configs = caf::actor_cast<actors::proxy_configs_actor>(local.mesh->load()->configs),
        .cache = rpc.cache,
        .registry = local.registry,
-       .access = security.access,
        .tokens = security.tokens},
-      methods));
+      methods);
   if (config.server && (config.ports.grpc > 0 || grpc_tls_api_port(config) > 0)) {
     const auto resolver = spawn_grpc_dns(context, config, {rpc.cache}, security.tokens);
     local.resolvers.add(resolver);

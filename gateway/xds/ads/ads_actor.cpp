@@ -13,12 +13,14 @@
 
 #include "actors/authorization/access_changes.hpp"
 #include "actors/authorization/acl_outage.hpp"
+#include "actors/authorization/authorize.hpp"
 #include "actors/authorization/own_request.hpp"
 #include "actors/catalog/requests.hpp"
 #include "actors/cluster_view/seen_state.hpp"
 #include "actors/problems/agent_rules.hpp"
 #include "actors/rpc/query_ticket.hpp"
 #include "actors/runtime/errors.hpp"
+#include "actors/runtime/io_thread.hpp"
 #include "actors/runtime/isolation.hpp"
 #include "gateway/xds/ads/ads_stream.hpp"
 #include "gateway/xds/ads/catalog_records.hpp"
@@ -45,20 +47,18 @@ constexpr auto registration_grace = 1s;
 
 class ads final : public ads_base {
  public:
-  ads(caf::actor_config& config, actors::io_thread& thread, ads_needs needs)
-      : io_actor(config, thread), needs_(std::move(needs)) {
+  ads(caf::actor_config& config, const actors::node_context& node, ads_settings settings)
+      : io_actor(config, node), settings_(std::move(settings)) {
     register_stream_metrics();
   }
 
   const char* name() const override { return "xds"; }
   behavior_type make_behavior() override {
-    access_changes_ = actors::send_on_change<m::XdsAccessChanged>(needs_.access, this);
+    access_changes_ = actors::on_access_change(
+        *this, [this] { once(is_review_due_, review_delay, &ads::review_tokens); });
     return {
         // From the gateway.
         [this](const m::XdsStatusQuery& query) { return on_status(query); },
-        [this](const m::XdsAccessChanged&) {
-          once(is_review_due_, review_delay, &ads::review_tokens);
-        },
     };
   }
 
@@ -66,7 +66,7 @@ class ads final : public ads_base {
     has_exited_ = true;
     access_changes_.reset();
     streams_.clear();
-    needs_ = {};
+    settings_ = {};
   }
 
   // -- from the calls' handlers --
@@ -155,7 +155,7 @@ class ads final : public ads_base {
           (!query.proxy_id().empty() && query.proxy_id() != entry.stream.client().id))
         continue;
       if (!*who || entry.stream.is_visible_to(**who))
-        *out.add_streams() = entry.stream.status(needs_.node, now());
+        *out.add_streams() = entry.stream.status(node_.name, now());
       else
         out.set_filtered(actors::is_named(**who));
     }
@@ -165,7 +165,7 @@ class ads final : public ads_base {
   void on_tick() {
     const bool had_streams = !streams_.empty();
     for (const auto ticket : std::exchange(cancelled_, {}))
-      cancel(needs_.configs, ticket);
+      cancel(settings_.configs, ticket);
     review_tokens();
     shed_if_outdated();
     watch_catalog();
@@ -184,19 +184,19 @@ class ads final : public ads_base {
       // Any reader can be a proxyless client of any name.
       if (!entry.stream.is_admitted() || entry.stream.client().is_proxyless)
         continue;
-      const auto status = entry.stream.status(needs_.node, now());
+      const auto status = entry.stream.status(node_.name, now());
       if (auto failing = actors::problems::xds_condition(status))
         found.push_back(*std::move(failing));
       if (entry.stream.kind() == "api-gateway")
         reports_.observe(status, entry.token);
     }
-    conditions_ = actors::hold_conditions(std::move(found));
-    write_reports(*this, needs_.router, reports_);
+    conditions_ = node_.conditions->hold(std::move(found));
+    write_reports(*this, node_.router, reports_);
   }
 
   // A catalog proxy can use any server. If none has a leader, it keeps its configuration.
   void shed_if_outdated() {
-    if (actors::process_seen_state().age() < grpc::outdated_server_grace)
+    if (node_.seen->age() < grpc::outdated_server_grace)
       return;
     std::vector<stream_id> due;
     for (const auto& [id, entry] : streams_) {
@@ -228,8 +228,8 @@ class ads final : public ads_base {
     entry.phase = stage::resolving_token;
     entry.began = now();
     entry.token = entry.stream.presented_token();
-    if (entry.token.empty() && needs_.tokens)
-      entry.token = needs_.tokens->get(actors::agent_token::default_);
+    if (entry.token.empty() && settings_.tokens)
+      entry.token = settings_.tokens->get(actors::agent_token::default_);
     const auto proceed = [this, id] {
       auto* resolved = find(id);
       if (resolved == nullptr)
@@ -238,8 +238,8 @@ class ads final : public ads_base {
       tokens_.add(resolved->token, id);
       isolate(id, [&] { advance(id); });
     };
-    if (needs_.access &&
-        (needs_.access->needs_resolution(entry.token) || !tokens_.caller_of(entry.token)))
+    if (node_.access &&
+        (node_.access->needs_resolution(entry.token) || !tokens_.caller_of(entry.token)))
       tokens_.resolve(entry.token, proceed);
     else
       proceed();
@@ -256,14 +256,14 @@ class ads final : public ads_base {
     const auto& client = entry->stream.client();
     if (client.is_proxyless)
       return follow_services(id, *entry);
-    if (client.node_name.empty() || m::folded(client.node_name) == m::folded(needs_.node))
+    if (client.node_name.empty() || m::folded(client.node_name) == m::folded(node_.name))
       return find_local(id, client.id);
-    if (!needs_.is_server)
+    if (node_.leads == nullptr)
       return end(id, {m::errc::conflict, "node.metadata.node_name names another node, " +
                                              m::go_quote(client.node_name) +
                                              "; only a server configures its proxies"});
     // It may have a newer configuration from another server. A new proxy has nothing to lose.
-    if (entry->stream.is_resumed() && actors::process_seen_state().age() > 0s)
+    if (entry->stream.is_resumed() && node_.seen->age() > 0s)
       return end(id, actors::outdated_failure());
     entry->is_from_catalog = true;
     catalog_.subscribe(client.node_name, client.id, id);
@@ -274,7 +274,7 @@ class ads final : public ads_base {
   void find_local(stream_id id, const std::string& proxy_id) {
     auto lookup = actors::as_this_node<m::LocalServiceQuery>();
     lookup.set_service_id(proxy_id);
-    request(needs_.registry, caf::infinite, std::move(lookup))
+    request(settings_.registry, caf::infinite, std::move(lookup))
         .then(
             [this, id](const m::LocalService& found) {
               isolate(id, [&] { follow(id, found.service()); });
@@ -290,11 +290,11 @@ class ads final : public ads_base {
 
   void watch_catalog() {
     for (const auto ticket : catalog_.take_cancelled())
-      cancel(needs_.router, ticket);
+      cancel(node_.router, ticket);
     for (auto& query : catalog_.take_queries(now())) {
       const auto node = query.node();
       const auto ticket = query.context().ticket();
-      request(needs_.router, caf::infinite, std::move(query))
+      request(node_.router, caf::infinite, std::move(query))
           .then(
               [this, node, ticket](m::NodeServices& response) {
                 for (const auto id : catalog_.on_response(node, ticket, std::move(response)))
@@ -360,7 +360,7 @@ class ads final : public ads_base {
   // The configs actor authorizes each query and each response itself.
   void poll(stream_id id, served& entry) {
     if (entry.ticket != 0)
-      cancel(needs_.configs, entry.ticket);
+      cancel(settings_.configs, entry.ticket);
     entry.phase = stage::following;
     entry.ticket = actors::new_query_ticket();
     m::ProxyUpdateQuery update;
@@ -374,7 +374,7 @@ class ads final : public ads_base {
       *query.mutable_service() = *entry.record;
     else
       query.set_proxy_id(entry.stream.client().id);
-    request(needs_.configs, caf::infinite, std::move(update))
+    request(settings_.configs, caf::infinite, std::move(update))
         .then(
             [this, id, ticket = entry.ticket](m::ProxyUpdate& found) {
               builds_.push_back({id, ticket, std::move(found)});
@@ -476,19 +476,17 @@ class ads final : public ads_base {
     if (delay == 0s)
       home().post(std::move(work));
     else
-      home().post_after(delay, std::move(work));
+      after(delay, std::move(work));
   }
 
-  ads_stream::time_point now() const { return system().clock().now(); }
-
-  ads_needs needs_;
+  ads_settings settings_;
   actors::access_control::subscription access_changes_;
   resource_pool pool_;
   rejection_reports reports_;
   actors::held_conditions conditions_;
   catalog_records catalog_;
   std::map<stream_id, served> streams_;
-  stream_tokens tokens_{*this, needs_,
+  stream_tokens tokens_{*this, settings_,
                         [this](stream_id id, const auto& who) { is_authorized(id, who); }};
   std::deque<due_build> builds_;
   std::set<stream_id> retrying_;
@@ -526,9 +524,9 @@ class ads_call final : public grpc::call_handler {
 
 }  // namespace
 
-caf::actor spawn_ads(caf::actor_system& system, actors::io_thread& home, ads_needs needs,
-                     grpc::method_table& methods) {
-  const auto handle = system.spawn<ads>(std::ref(home), std::move(needs));
+caf::actor start(const actors::node_context& node, ads_settings settings,
+                 grpc::method_table& methods) {
+  const auto handle = node.own(node.system->spawn<ads>(node, std::move(settings)));
   const std::shared_ptr<ads> service(
       static_cast<ads*>(caf::actor_cast<caf::abstract_actor*>(handle)), [handle](ads*) {});
   const auto method_for = [&service](protocol_variant variant) -> grpc::method {

@@ -8,8 +8,7 @@
 namespace troupe::gateway::xds {
 
 using ads_handle =
-    caf::typed_actor<caf::replies_to<messages::XdsStatusQuery>::with<messages::XdsStatus>,
-                     caf::reacts_to<messages::XdsAccessChanged>>;
+    caf::typed_actor<caf::replies_to<messages::XdsStatusQuery>::with<messages::XdsStatus>>;
 using ads_base = actors::io_actor<ads_handle>;
 
 }  // namespace troupe::gateway::xds

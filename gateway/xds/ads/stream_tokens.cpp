@@ -15,11 +15,11 @@ void stream_tokens::remove(const std::string& token, stream_id id) {
 }
 
 messages::result<actors::caller_ptr> stream_tokens::caller_of(const std::string& token) const {
-  if (!needs_.access)
+  if (!self_.own_node().access)
     return actors::caller_ptr();
   messages::RequestContext context;
   context.set_token(token);
-  return needs_.access->find(context);
+  return self_.own_node().access->find(context);
 }
 
 // A client agent asks its servers; a server catches up with the leader or the primary datacenter.
@@ -29,22 +29,23 @@ void stream_tokens::resolve(const std::string& token, const std::function<void()
   messages::AclRightsQuery query;
   query.mutable_context()->set_token(token);
   query.mutable_context()->set_rate_exempt(true);  // no rate limit may delay a revocation
-  if (needs_.access->wants_to_be_told()) {
+  if (self_.own_node().access->wants_to_be_told()) {
     query.mutable_options()->mutable_cache()->set_must_revalidate(true);
-    self_.request(needs_.cache, caf::infinite, std::move(query)).then(on_rights, on_error);
+    self_.request(settings_.cache, caf::infinite, std::move(query)).then(on_rights, on_error);
   } else {
-    self_.request(needs_.router, caf::infinite, std::move(query)).then(on_rights, on_error);
+    self_.request(self_.own_node().router, caf::infinite, std::move(query))
+        .then(on_rights, on_error);
   }
 }
 
 void stream_tokens::review_all() {
-  if (!needs_.access)
+  if (!self_.own_node().access)
     return;
   std::vector<std::string> known;
   for (auto& [token, use] : tokens_) {
     if (use.is_resolving)
       continue;
-    use.is_resolving = needs_.access->needs_resolution(token);
+    use.is_resolving = self_.own_node().access->needs_resolution(token);
     if (use.is_resolving)
       resolve(token, [this, secret = token] { review(secret); });
     else if (const auto who = caller_of(token); !who || *who != use.reviewed)

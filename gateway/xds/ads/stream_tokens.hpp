@@ -17,8 +17,8 @@ class stream_tokens {
   // Called for each stream whose permissions may have changed. It may remove the stream.
   using reviewer = std::function<void(stream_id, const messages::result<actors::caller_ptr>&)>;
 
-  stream_tokens(ads_base& self, const ads_needs& needs, reviewer on_change)
-      : self_(self), needs_(needs), on_change_(std::move(on_change)) {}
+  stream_tokens(ads_base& self, const ads_settings& settings, reviewer on_change)
+      : self_(self), settings_(settings), on_change_(std::move(on_change)) {}
 
   void add(const std::string& token, stream_id id) { tokens_[token].streams.insert(id); }
   void remove(const std::string& token, stream_id id);
@@ -39,7 +39,7 @@ class stream_tokens {
   void review(const std::string& token);
 
   ads_base& self_;
-  const ads_needs& needs_;
+  const ads_settings& settings_;
   reviewer on_change_;
   std::unordered_map<std::string, token_use> tokens_;
 };
