@@ -65,7 +65,7 @@ gateway::dns::spawned_dns spawn_grpc_dns(actors::node_context node, const agent_
   }
   if (config.acl.enabled)
     settings->tokens = std::move(tokens);
-  node.access = nullptr;  // the gRPC service checks the caller
+  node.access = nullptr;  // only the DNS listener reports problems of its token
   return gateway::dns::spawn_dns(node, *std::move(settings), std::move(needs));
 }
 
@@ -103,8 +103,7 @@ void api_listeners::open_grpc() {
 // After the configured services are registered, so that their proxies are found.
 void api_listeners::start_grpc() {
   gateway::grpc::method_table methods;
-  auto& home = *host.threads.back();
-  auto context = host.context.on(home);
+  auto context = host.context.on(*host.threads.back());
   context.router = rpc.routers.back();
   xds = gateway::xds::start(
       context,
@@ -116,18 +115,14 @@ void api_listeners::start_grpc() {
   if (config.server && (config.ports.grpc > 0 || grpc_tls_api_port(config) > 0)) {
     const auto resolver = spawn_grpc_dns(context, config, {rpc.cache}, security.tokens);
     local.resolvers.add(resolver);
-    host.own(
-        gateway::grpc::spawn_services(*host.system, home,
-                                      {.datacenter = config.datacenter,
-                                       .connect_enabled = config.connect.enabled,
-                                       .acl_enabled = config.acl.enabled,
-                                       .acl_enforced = config.acl.enforce,
-                                       .allow_write_from = config.http_config.allow_write_http_from,
-                                       .router = rpc.routers.back(),
-                                       .access = security.access,
-                                       .dns = resolver.entry,
-                                       .dns_actor = caf::actor_cast<caf::actor>(resolver.handle)},
-                                      methods));
+    gateway::grpc::start(context,
+                         {.connect_enabled = config.connect.enabled,
+                          .acl_enabled = config.acl.enabled,
+                          .acl_enforced = config.acl.enforce,
+                          .allow_write_from = config.http_config.allow_write_http_from,
+                          .dns = resolver.entry,
+                          .dns_actor = caf::actor_cast<caf::actor>(resolver.handle)},
+                         methods);
   }
   grpc->start(std::move(methods));
 }

@@ -10,11 +10,11 @@ namespace troupe::gateway::grpc {
 
 namespace {
 
-std::optional<status> check_acl_write(const services_needs& needs, const call& rpc) {
-  if (!needs.allow_write_from.allows(rpc.peer_address()))
+std::optional<status> check_acl_write(const services_settings& settings, const call& rpc) {
+  if (!settings.allow_write_from.allows(rpc.peer_address()))
     return status{status_code::permission_denied,
                   "http_config.allow_write_http_from does not include this client"};
-  if (!needs.acl_enabled)
+  if (!settings.acl_enabled)
     return status{status_code::failed_precondition, "ACL support disabled"};
   return std::nullopt;
 }
@@ -31,7 +31,7 @@ status login_status(const messages::failure& why) {
 }
 
 void log_in(services_actor& self, const call_ptr& rpc, const dataplane::LoginRequest& request) {
-  if (auto refusal = check_acl_write(self.needs(), *rpc->open))
+  if (auto refusal = check_acl_write(self.settings(), *rpc->open))
     return rpc->finish(*std::move(refusal));
   if (auto refusal = check_tenancy(request.partition(), request.name_space()))
     return rpc->finish(*std::move(refusal));
@@ -51,7 +51,7 @@ void log_in(services_actor& self, const call_ptr& rpc, const dataplane::LoginReq
 }
 
 void log_out(services_actor& self, const call_ptr& rpc, const dataplane::LogoutRequest& request) {
-  if (auto refusal = check_acl_write(self.needs(), *rpc->open))
+  if (auto refusal = check_acl_write(self.settings(), *rpc->open))
     return rpc->finish(*std::move(refusal));
   if (request.token().empty())
     return rpc->finish({status_code::invalid_argument, "token is required"});

@@ -12,10 +12,10 @@ namespace troupe::gateway::grpc {
 namespace {
 
 bool refuse_without_connect(const services_actor& self, const call_ptr& rpc) {
-  if (!self.needs().connect_enabled)
+  if (!self.settings().connect_enabled)
     rpc->finish({status_code::failed_precondition,
                  "Connect must be enabled in order to use this endpoint"});
-  return !self.needs().connect_enabled;
+  return !self.settings().connect_enabled;
 }
 
 dataplane::Roots public_roots(const messages::CaRoots& from) {
@@ -45,7 +45,7 @@ void follow_roots(services_actor& self) {
       self.roots_query.on_failure(
           roots ? messages::failure{messages::errc::failed, "there are no CA roots yet"}
                 : roots.error(),
-          self.clock().now());
+          self.now());
       return self.roots.fail(
           roots ? status{status_code::failed_precondition, "Connect CA is not yet initialized"}
                 : status_of(roots.error()));
@@ -95,7 +95,7 @@ void sign_leaf(services_actor& self, const call_ptr& rpc, const dataplane::SignR
     return rpc->finish({status_code::invalid_argument, "the CSR's SPIFFE ID is not a service's"});
   if (auto refusal = check_tenancy(id->partition, id->name_space))
     return rpc->finish(*std::move(refusal));
-  if (id->datacenter != self.needs().datacenter)
+  if (id->datacenter != self.own_node().datacenter)
     return rpc->finish(
         {status_code::invalid_argument, "the SPIFFE ID in the CSR is of a different datacenter"});
   messages::CaSign sign;

@@ -47,7 +47,7 @@ messages::result<std::string> access_log_json(const messages::AccessLogs& wanted
   return json;
 }
 
-void respond_with_params(const services_needs& needs, const call_ptr& rpc,
+void respond_with_params(const actors::node_context& own, const call_ptr& rpc,
                          const messages::NodeServices& node, const std::string& proxy_id) {
   if (!node.has_node())
     return rpc->finish({status_code::not_found, "node not found"});
@@ -58,7 +58,7 @@ void respond_with_params(const services_needs& needs, const call_ptr& rpc,
   if (found == services.end())
     return rpc->finish({status_code::not_found, "Service not found"});
   if (const auto allowed =
-          actors::authorize(needs.access, context_with(rpc->token), actors::resource::service,
+          actors::authorize(own.access, context_with(rpc->token), actors::resource::service,
                             found->service(), actors::access::read);
       !allowed)
     return rpc->finish(status_of(allowed.error()));
@@ -69,7 +69,7 @@ void respond_with_params(const services_needs& needs, const call_ptr& rpc,
   params.set_service(params.identity());
   params.set_partition("default");
   params.set_name_space("default");
-  params.set_datacenter(needs.datacenter);
+  params.set_datacenter(own.datacenter);
   params.set_node_name(node.node().node());
   *params.mutable_config() = proxy.config();
   if (proxy.access_logs().enabled()) {
@@ -95,7 +95,7 @@ void get_bootstrap_params(services_actor& self, const call_ptr& rpc,
   self.authenticate(rpc, services_actor::token_rule::may_be_anonymous, [&self, rpc, query, id] {
     self.ask(query, [&self, rpc, id](const messages::result<messages::NodeServices>& node) {
       if (node)
-        respond_with_params(self.needs(), rpc, *node, id);
+        respond_with_params(self.own_node(), rpc, *node, id);
       else
         rpc->finish(status_of(node.error()));
     });

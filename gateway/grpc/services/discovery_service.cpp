@@ -51,7 +51,7 @@ dataplane::Servers ready_servers(const messages::ServiceHealth& health,
 }
 
 void fail_server_watches(services_actor& self, const messages::failure& why) {
-  self.servers_query.on_failure(why, self.clock().now());
+  self.servers_query.on_failure(why, self.now());
   self.lan_servers.fail(status_of(why));
   self.wan_servers.fail(status_of(why));
 }

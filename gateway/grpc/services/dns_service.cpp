@@ -56,9 +56,9 @@ void query_dns(services_actor& self, const call_ptr& rpc, const dataplane::DnsRe
   // A lookup is counted by the rate limits itself, so only an unknown token takes the extra step.
   const auto rule = services_actor::token_rule::may_be_anonymous;
   if (!self.check_token(rpc->token, rule))
-    return resolve_packet(*self.needs().dns, rpc, request);
+    return resolve_packet(*self.settings().dns, rpc, request);
   self.authenticate(rpc, rule,
-                    [&self, rpc, request] { resolve_packet(*self.needs().dns, rpc, request); });
+                    [&self, rpc, request] { resolve_packet(*self.settings().dns, rpc, request); });
 }
 
 }  // namespace

@@ -24,15 +24,15 @@ watch_feed::token_check named_token_check(const services_actor& self) {
 
 }  // namespace
 
-services_actor::services_actor(caf::actor_config& config, actors::io_thread& home,
-                               services_needs needs)
-    : io_actor(config, home),
+services_actor::services_actor(caf::actor_config& config, const actors::node_context& node,
+                               services_settings settings)
+    : io_actor(config, node),
       roots(named_token_check(*this)),
       lan_servers(named_token_check(*this)),
       wan_servers(named_token_check(*this)),
-      needs_(std::move(needs)) {
-  if (needs_.access)
-    access_changes_ = needs_.access->subscribe([this] { has_access_changed_ = true; });
+      settings_(std::move(settings)) {
+  if (node_.access)
+    access_changes_ = node_.access->subscribe([this] { has_access_changed_ = true; });
 }
 
 caf::behavior services_actor::make_behavior() {
@@ -42,10 +42,10 @@ caf::behavior services_actor::make_behavior() {
 
 void services_actor::on_exit() {
   access_changes_.reset();
-  needs_.router = nullptr;
-  needs_.dns.reset();
-  if (needs_.dns_actor)
-    caf::anon_send_exit(std::exchange(needs_.dns_actor, nullptr), caf::exit_reason::user_shutdown);
+  settings_.dns.reset();
+  if (settings_.dns_actor)
+    caf::anon_send_exit(std::exchange(settings_.dns_actor, nullptr),
+                        caf::exit_reason::user_shutdown);
 }
 
 void services_actor::authenticate(const call_ptr& rpc, token_rule rule,
@@ -54,7 +54,7 @@ void services_actor::authenticate(const call_ptr& rpc, token_rule rule,
   *query.mutable_context() = context_with(rpc->token);
   // For a token that it does not know, a server first catches up with the leader: a login may
   // have created it a moment ago.
-  if (actors::identify(needs_.access, query.context()))
+  if (actors::identify(node_.access, query.context()))
     query.mutable_options()->set_consistency(messages::STALE);
   ask(std::move(query), [this, rpc, rule, then = std::move(then)](
                             const messages::result<messages::AclRights>& rights) {
@@ -68,12 +68,12 @@ void services_actor::authenticate(const call_ptr& rpc, token_rule rule,
 }
 
 std::optional<status> services_actor::check_token(const std::string& token, token_rule rule) const {
-  if (!needs_.acl_enabled)
+  if (!settings_.acl_enabled)
     return std::nullopt;
-  if (const auto known = actors::identify(needs_.access, context_with(token)); !known)
+  if (const auto known = actors::identify(node_.access, context_with(token)); !known)
     return status{status_code::unauthenticated, known.error().detail};
   const bool is_anonymous = token.empty() || token == messages::acl::anonymous_secret;
-  if (rule == token_rule::must_be_named && is_anonymous && needs_.acl_enforced)
+  if (rule == token_rule::must_be_named && is_anonymous && settings_.acl_enforced)
     return status{status_code::unauthenticated,
                   "An ACL token must be provided (via the `x-consul-token` metadata field) to call "
                   "this endpoint"};
@@ -82,8 +82,8 @@ std::optional<status> services_actor::check_token(const std::string& token, toke
 
 void services_actor::watch(watch_feed& feed, const call_ptr& rpc) {
   std::int64_t expires_ns = 0;
-  if (needs_.access) {
-    if (const auto who = needs_.access->find(context_with(rpc->token)))
+  if (node_.access) {
+    if (const auto who = node_.access->find(context_with(rpc->token)))
       expires_ns = (*who)->expires_at_ns;
   }
   feed.add(rpc, expires_ns);
@@ -91,19 +91,13 @@ void services_actor::watch(watch_feed& feed, const call_ptr& rpc) {
 }
 
 void services_actor::tick_later() {
-  if (std::exchange(is_ticking_, true))
-    return;
-  home().post_after(watch_check_interval, [this, alive = caf::actor_cast<caf::actor>(this)] {
-    is_ticking_ = false;
-    if (needs_.router)
-      check_watches();
-  });
+  tick_.fire_at_tick(watch_check_interval);
 }
 
 // A dataplane changes servers when this watch fails. That interrupts its DNS proxy, and no server
 // may have a leader, so the interval doubles.
 void services_actor::shed_if_outdated() {
-  const auto age = actors::process_seen_state().age();
+  const auto age = node_.seen->age();
   if (age < shed_at_age_)
     shed_at_age_ = {};  // that outage has ended
   if (age < outdated_server_grace || age < 2 * shed_at_age_)
@@ -125,7 +119,7 @@ void services_actor::check_watches() {
 
 // A secondary datacenter learns that a token is gone only by asking the primary.
 void services_actor::resolve_again(const std::string& token) {
-  if (!needs_.access || !needs_.access->needs_resolution(token) || !resolving_.insert(token).second)
+  if (!node_.access || !node_.access->needs_resolution(token) || !resolving_.insert(token).second)
     return;
   messages::AclRightsQuery query;
   *query.mutable_context() = context_with(token);
@@ -151,10 +145,10 @@ std::optional<status> check_tenancy(const std::string& partition, const std::str
                 "only the partition and the namespace \"default\" exist"};
 }
 
-caf::actor spawn_services(caf::actor_system& system, actors::io_thread& home, services_needs needs,
-                          method_table& methods) {
-  const bool has_dns = needs.dns != nullptr;
-  auto handle = system.spawn<services_actor>(std::ref(home), std::move(needs));
+caf::actor start(const actors::node_context& node, services_settings settings,
+                 method_table& methods) {
+  const bool has_dns = settings.dns != nullptr;
+  auto handle = node.own(node.system->spawn<services_actor>(node, std::move(settings)));
   auto& self = *static_cast<services_actor*>(caf::actor_cast<caf::abstract_actor*>(handle));
   for (const auto add :
        {add_acl_service, add_ca_service, add_dataplane_service, add_discovery_service})

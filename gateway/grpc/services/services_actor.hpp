@@ -22,25 +22,26 @@
 
 namespace troupe::gateway::grpc {
 
-class services_actor : public actors::io_actor<caf::actor, caf::event_based_actor> {
+class services_actor : public actors::io_actor<caf::actor> {
  public:
   enum class token_rule : std::uint8_t { may_be_anonymous, must_be_named };
 
-  services_actor(caf::actor_config& config, actors::io_thread& home, services_needs needs);
+  services_actor(caf::actor_config& config, const actors::node_context& node,
+                 services_settings settings);
   const char* name() const override { return "grpc_services"; }
   caf::behavior make_behavior() override;
   void on_exit() override;
 
-  const services_needs& needs() const { return needs_; }
+  const services_settings& settings() const { return settings_; }
 
   // `then` takes a result of the request's response type. It is not called after the exit.
   // If it throws, it is called again with a failure.
   template <class Request, class Then>
   void ask(Request query, Then then) {
     using response = actors::answer_to<Request>;
-    if (!needs_.router)
+    if (!node_.router)
       return;
-    request(needs_.router, caf::infinite, std::move(query))
+    request(node_.router, caf::infinite, std::move(query))
         .then(
             [then](response& found) {
               if (!actors::completes(actors::fault_area::grpc, Request::descriptor()->name(),
@@ -74,12 +75,12 @@ class services_actor : public actors::io_actor<caf::actor, caf::event_based_acto
   void shed_if_outdated();
   void resolve_again(const std::string& token);
 
-  services_needs needs_;
+  services_settings settings_;
   std::atomic<bool> has_access_changed_ = false;
   actors::access_control::subscription access_changes_;
   std::set<std::string> resolving_;
   std::chrono::milliseconds shed_at_age_{0};
-  bool is_ticking_ = false;
+  actors::timer tick_{*this, [this] { check_watches(); }};
 };
 
 messages::RequestContext context_with(const std::string& token);
