@@ -32,14 +32,13 @@ namespace troupe::actors {
 class handoff_pool;
 
 // Home: a handoff_pool for one that has no sockets.
-template <class Handle, class Base = typename Handle::base, class Home = io_thread>
+template <class Handle, class Base = typename caf_base_of<Handle>::type, class Home = io_thread>
 class io_actor : public actor_base<Base> {
  public:
   io_actor(caf::actor_config& config, const node_context& node)
       : actor_base<Base>(config, node, node.thread), home_(node.thread) {}
   io_actor(caf::actor_config& config, node_context node, handoff_pool& home)
       : actor_base<Base>(config, std::move(node)), home_(&home) {}
-  io_actor(caf::actor_config& config, Home& home) : actor_base<Base>(config, {}), home_(&home) {}
 
   // scheduled_actor hands a reader that has to wake up to the execution unit given: ours leads
   // home.

@@ -19,6 +19,7 @@
 #include "actors/system/http_text.hpp"
 #include "actors/system/target_url.hpp"
 #include "messages/limits/checks.hpp"
+#include "messages/network/host_port.hpp"
 
 namespace troupe::actors::watches {
 
@@ -133,7 +134,8 @@ class http_handler final : public probe {
       return send();
     finish({outcome->status / 100 == 2 ? check_status::passing : check_status::critical,
             fmt::format("HTTP {} {}: {} Output: {}", call_.method(), without_password(call_.http()),
-                        outcome->header(http_client::status_line_key), output_->text())});
+                        outcome->header(http_client::status_line_key), output_->text()),
+            false, fmt::format("{} responded with status {}", origin(), outcome->status)});
   }
 
   bool follow_redirect(const http_client::response& response) {
@@ -168,7 +170,14 @@ class http_handler final : public probe {
     const auto& method = call_.method();
     const auto operation = method.empty() ? method : method.front() + folded(method.substr(1));
     finish({check_status::critical,
-            fmt::format("{} \"{}\": {}", operation, without_password(call_.http()), why)});
+            fmt::format("{} \"{}\": {}", operation, without_password(call_.http()), why), false,
+            url_.host.empty() ? "its URL is invalid" : fmt::format("{}: {}", origin(), why),
+            url_.host.empty()});
+  }
+
+  // The rest of a URL may be a secret, as with many webhooks.
+  std::string origin() const {
+    return url_.scheme + "://" + messages::host_port(url_.host, url_.port);
   }
 
   // The callback may destroy this object.

@@ -4,6 +4,7 @@
 #include <algorithm>
 #include <cstddef>
 #include <map>
+#include <optional>
 #include <string>
 #include <utility>
 
@@ -26,7 +27,7 @@ class server_presence {
         members_ -= std::min<std::size_t>(members_, 1);
       const auto tags = messages::read_server_tags(member);
       if (member.name() == own_name_)
-        is_server_ = tags.has_value();
+        own_datacenter_ = tags ? std::optional(tags->datacenter) : std::nullopt;
       else if (!tags || event.kind() == MemberEvent::LEFT || event.kind() == MemberEvent::REAPED)
         others_.erase(member.name());
       else
@@ -39,11 +40,16 @@ class server_presence {
     std::map<std::string, bool> has_live_server;  // by datacenter
     for (const auto& [name, other] : others_)
       has_live_server[other.datacenter] |= other.is_alive;
-    return (!is_server_ && others_.empty()) ||
+    return (!is_server() && others_.empty()) ||
            std::ranges::any_of(has_live_server, [](const auto& each) { return !each.second; });
   }
 
-  bool is_server() const { return is_server_; }
+  bool is_server() const { return own_datacenter_.has_value(); }
+  bool knows_other_datacenter() const {
+    return std::ranges::any_of(others_, [this](const auto& each) {
+      return each.second.is_alive && each.second.datacenter != own_datacenter_;
+    });
+  }
 
   // An estimate.
   std::size_t live_members() const { return members_; }
@@ -55,7 +61,7 @@ class server_presence {
   };
 
   std::string own_name_;
-  bool is_server_ = false;
+  std::optional<std::string> own_datacenter_;   // of a server
   std::map<std::string, other_server> others_;  // by name
   std::size_t members_ = 0;
 };

@@ -166,15 +166,7 @@ struct actor_host {
 
   void start(const agent_config& config);
   void set_cache_budget(const agent_config& config) const;
-  template <class Handle>
-  Handle own(Handle actor) {
-    return supervisor.own(std::move(actor));
-  }
-  template <actors::answerer Who>
-  void add_handler(const actors::handler_actor<Who>& actor) {
-    for (const auto& table : handlers)
-      table->add<Who>(actor);
-  }
+
   void join();  // waits for the actors, and then ends the threads
   void release();
 };

@@ -5,9 +5,9 @@
 
 #include "actors/cluster/monitor/cluster_monitor_actor.hpp"
 #include "actors/rpc/transport/peer_link_actor.hpp"
-#include "actors/runtime/next_tick.hpp"
 #include "actors/runtime/outside.hpp"
 #include "actors/runtime/side_threads.hpp"
+#include "actors/runtime/timer_queue.hpp"
 #include "deploy/agent/node/copy_check.hpp"
 #include "deploy/agent/node/node_parts.hpp"
 #include "deploy/agent/node/seen_state_files.hpp"
@@ -33,7 +33,8 @@ actors::history::settings history_settings_of(const agent_config& config) {
 }  // namespace
 
 void repeat_disk_work(actors::io_thread& home, const std::function<void()>& work) {
-  home.post_after(actors::until_next_second(actors::steady_now()), [&home, work] {
+  const auto now = actors::steady_now();
+  home.post_after(actors::aligned_tick(now, std::chrono::seconds{1}) - now, [&home, work] {
     actors::run_disk_work(work, [&home, work] { repeat_disk_work(home, work); });
   });
 }

@@ -4,8 +4,8 @@
 #include <ctime>
 #include <utility>
 
-#include "actors/runtime/next_tick.hpp"
 #include "actors/runtime/outside.hpp"
+#include "actors/runtime/timer_queue.hpp"
 #include "gateway/http/server/http2_connection.hpp"
 #include "messages/limits/http.hpp"
 
@@ -49,7 +49,9 @@ void lane::start() {
 
 void lane::wait_for_tick() {
   timer_runs_ = true;
-  timer_.expires_after(actors::until_next_second(actors::steady_now()));
+  // Timeouts count ticks, so the first is not a short one.
+  timer_.expires_at(actors::aligned_tick(actors::steady_now() + std::chrono::milliseconds{500},
+                                         std::chrono::seconds{1}));
   timer_.async_wait([this](const boost::system::error_code& cancelled) {
     timer_runs_ = false;
     if (is_shut_)

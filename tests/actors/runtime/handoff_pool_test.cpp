@@ -27,7 +27,7 @@ using number_handler = std::function<void(std::int32_t)>;
 class number_actor : public io_actor<dynamically_typed, caf::event_based_actor, handoff_pool> {
  public:
   number_actor(caf::actor_config& config, handoff_pool& home, number_handler handle)
-      : io_actor(config, home), handle_(std::move(handle)) {}
+      : io_actor(config, {}, home), handle_(std::move(handle)) {}
   caf::behavior make_behavior() override {
     return {[this](std::int32_t number) { handle_(number); }};
   }

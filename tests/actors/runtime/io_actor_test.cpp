@@ -41,7 +41,7 @@ class io_actor_test : public testing::Test {
         return open_.back();
       }};
     });
-    asking_ = world_.system.spawn<asker>(std::ref(home_));
+    asking_ = world_.system.spawn<asker>(node_context{&world_.system, &home_});
     run();
     auto* asks = static_cast<asker*>(caf::actor_cast<caf::abstract_actor*>(asking_));
     for (std::int32_t i = 0; i < many; ++i) {

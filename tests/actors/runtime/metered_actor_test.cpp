@@ -3,24 +3,26 @@
 
 #include <caf/event_based_actor.hpp>
 #include <caf/send.hpp>
-#include <caf/stateful_actor.hpp>
 #include <gtest/gtest.h>
 
-#include "actors/runtime/spawn_metered.hpp"
+#include "actors/runtime/actor_state.hpp"
 #include "actors/telemetry/metrics.hpp"
 #include "tests/support/virtual_system.hpp"
 
 namespace troupe::actors {
 namespace {
 
-struct metered_sink {
+struct metered_sink : actor_state<caf::actor> {
   static constexpr const char* name = "metered_sink";
+  using actor_state::actor_state;
+
+  static caf::behavior start() {
+    return {[](std::int32_t) {}};
+  }
 };
 
 caf::actor sink_with_messages(caf::actor_system& system, std::int32_t count) {
-  auto sink = spawn_metered(system, [](caf::stateful_actor<metered_sink>*) -> caf::behavior {
-    return {[](std::int32_t) {}};
-  });
+  auto sink = spawn_state<metered_sink>({&system});
   for (std::int32_t n = 0; n < count; ++n)
     caf::anon_send(sink, n);
   return sink;

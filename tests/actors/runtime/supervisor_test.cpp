@@ -3,26 +3,21 @@
 #include <caf/actor_system_config.hpp>
 #include <caf/event_based_actor.hpp>
 #include <caf/send.hpp>
-#include <caf/stateful_actor.hpp>
 #include <gtest/gtest.h>
 
+#include "actors/runtime/actor_state.hpp"
 #include "actors/runtime/errors.hpp"
-#include "actors/runtime/spawn_metered.hpp"
 
 namespace troupe::actors::supervisor_cases {
 namespace {
-
-struct idle_state {
-  static constexpr const char* name = "idle";
-};
 
 // Returns once the actor has exited.
 void run(const std::function<void(supervisor&, const caf::actor&)>& end) {
   caf::actor_system_config config;
   caf::actor_system system(config);
   supervisor owner;
-  const caf::actor actor = owner.own(spawn_metered(
-      system, [](caf::stateful_actor<idle_state>*) { return caf::behavior{[](int) {}}; }));
+  const caf::actor actor = owner.own(
+      spawn_task({&system}, [](actor_of<caf::actor>*) { return caf::behavior{[](int) {}}; }));
   end(owner, actor);
   system.await_all_actors_done();
   owner.stop();
@@ -38,7 +33,7 @@ TEST(supervisor, ends_the_process_only_for_an_unplanned_exit) {
     supervisor::expect_exits();
     send_error(owner, actor);
   });
-  EXPECT_EXIT(run(send_error), testing::ExitedWithCode(1), "idle exited unexpectedly: the cause");
+  EXPECT_EXIT(run(send_error), testing::ExitedWithCode(1), "task exited unexpectedly: the cause");
 }
 
 }  // namespace

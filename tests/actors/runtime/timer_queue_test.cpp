@@ -1,4 +1,4 @@
-#include "actors/runtime/next_tick.hpp"
+#include "actors/runtime/timer_queue.hpp"
 
 #include <chrono>
 
