@@ -29,8 +29,9 @@ constexpr auto short_idle_max = 10min;
 
 }  // namespace
 
-token_resolver::token_resolver(std::shared_ptr<told_access> target, std::minstd_rand random)
-    : target_(std::move(target)), random_(random) {
+token_resolver::token_resolver(std::shared_ptr<told_access> target, std::minstd_rand random,
+                               std::chrono::nanoseconds hold_timeout)
+    : target_(std::move(target)), random_(random), hold_timeout_(hold_timeout) {
   tokens_[""].exists = true;
 }
 
@@ -153,7 +154,7 @@ void token_resolver::send(const std::string& secret, followed& token, time_point
   const auto wait = token.index == 0 ? 0ms : wait_for(secret);
   token.ticket = new_query_ticket();
   token.sent_at = now;
-  token.due = now + with_most_jitter(wait) + timeout_after_hold(response_margin);
+  token.due = now + with_most_jitter(wait) + timeout_after_hold(hold_timeout_, response_margin);
   in_flight_[token.ticket] = secret;
   auto& query = output_.queries.emplace_back();
   query.mutable_context()->set_token(secret);

@@ -17,6 +17,7 @@
 #include <vector>
 
 #include "actors/acl/told_access.hpp"
+#include "actors/rpc/hold_timeout.hpp"
 
 namespace troupe::actors::tokens {
 
@@ -31,7 +32,8 @@ class token_resolver {
     std::vector<std::function<void()>> ready;       // callbacks of resolve()
   };
 
-  token_resolver(std::shared_ptr<told_access> target, std::minstd_rand random);
+  token_resolver(std::shared_ptr<told_access> target, std::minstd_rand random,
+                 std::chrono::nanoseconds hold_timeout = default_hold_timeout);
 
   // `then` is ready once told_access can decide about the token.
   void resolve(const std::string& secret, std::function<void()> then, time_point now);
@@ -71,6 +73,7 @@ class token_resolver {
 
   std::shared_ptr<told_access> target_;
   std::minstd_rand random_;
+  std::chrono::nanoseconds hold_timeout_;
   table tokens_;                                    // by secret
   std::map<std::uint64_t, std::string> in_flight_;  // secrets by ticket
   output output_;

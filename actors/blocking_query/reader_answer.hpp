@@ -65,7 +65,8 @@ void reader_actor::answer(const Request& request) {
       request, std::move(filter), std::move(asked), promise, decision, loop_.deadline_for(options),
       needs_, metrics_.blocking);
   loop_.track_caller(*waiting, by.state);
-  const auto at_gate = patience_passed_on(patience_of(request) - wait_of(request));
+  const auto at_gate =
+      patience_passed_on(patience_of(request, node_.hold_timeout) - wait_of(request));
   defer(std::move(waiting), std::move(interest), decision.route, is_large, at_gate);
 }
 

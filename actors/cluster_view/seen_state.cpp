@@ -156,11 +156,6 @@ std::chrono::milliseconds seen_state::age(clock::time_point now) const {
                                      : std::chrono::ceil<milliseconds>(now - current_at_.load());
 }
 
-seen_state& process_seen_state() {
-  static seen_state one;
-  return one;
-}
-
 std::shared_ptr<seen_state> make_seen_state() {
   return std::make_shared<seen_state>();
 }

@@ -89,8 +89,6 @@ class seen_state {
   std::atomic<clock::time_point> current_until_{clock::time_point::max()};
 };
 
-seen_state& process_seen_state();
-
 history::report report_of(const messages::ServerState& state);
 
 // A server's side.

@@ -50,7 +50,6 @@ class peering_state final : public io_actor<peering_actor> {
         [this](m::PeeringList& list) { return on_list(list); },
         // From the node.
         [this](const caf::actor& router) { router_ = router; },
-
         // From the state machine.
         [this](const m::ChangeSet& change) { on_change(change); },
     };
@@ -115,7 +114,7 @@ class peering_state final : public io_actor<peering_actor> {
 
   changed_promise on_establish(m::PeeringEstablishRequest& request) {
     auto promise = make_response_promise<m::PeeringChanged>();
-    const auto timeout = patience_of(request);
+    const auto timeout = patience_of(request, node_.hold_timeout);
     const auto deadline = steady_now() + std::max(timeout - commit_margin, timeout / 2);
     service().operations().establish(std::move(request), deadline, responding_to(promise));
     return promise;

@@ -83,8 +83,8 @@ caf::result<m::CommandResult> raft_peer_state::on_propose(const m::Propose& requ
   if (request.has_author() && core_->configuration().feature_level() >= m::kv_history_feature_level)
     storage::add_author(*data, request.author());
   auto promise = self_->make_response_promise<m::CommandResult>();
-  const auto hold = std::min<std::chrono::nanoseconds>(node_.hold_timeout,
-                                                       patience_passed_on(patience_of(request)));
+  const auto hold = std::min<std::chrono::nanoseconds>(
+      node_.hold_timeout, patience_passed_on(patience_of(request, node_.hold_timeout)));
   tell_time();
   const auto offset = std::exchange(proposed_bytes_, proposed_bytes_ + data->size());
   propose({*std::move(data), promise, now() + hold, metrics_->time_of(request.command()), now(),

@@ -1,8 +1,10 @@
-// performance.rpc_hold_timeout: how long a request waits for a leader or a server. Thread-safe.
+// performance.rpc_hold_timeout: how long a request waits for a leader or a server.
 #pragma once
 
 #include <algorithm>
 #include <chrono>
+
+#include "messages/limits.hpp"
 
 namespace troupe::actors {
 
@@ -16,12 +18,9 @@ constexpr std::chrono::milliseconds timeout_after_hold(std::chrono::nanoseconds 
          margin;
 }
 
-// The node calls it before it starts any actor.
-void set_hold_timeout(std::chrono::nanoseconds configured);
-std::chrono::nanoseconds hold_timeout();
-// For a request that may be held. A shorter setting leaves it alone: the server may have another.
-std::chrono::milliseconds timeout_after_hold(std::chrono::milliseconds margin);
 // Of a request that names none.
-std::chrono::milliseconds default_request_timeout();
+constexpr std::chrono::milliseconds default_request_timeout(std::chrono::nanoseconds hold) {
+  return timeout_after_hold(hold, messages::limits::patience_default - default_hold_timeout);
+}
 
 }  // namespace troupe::actors

@@ -29,12 +29,13 @@ std::chrono::milliseconds wait_of(const Request& request) {
 }
 
 template <class Request>
-std::chrono::milliseconds patience_of(const Request& request) {
+std::chrono::milliseconds patience_of(const Request& request,
+                                      std::chrono::nanoseconds hold_timeout) {
   using std::chrono::milliseconds;
   constexpr milliseconds most = with_most_jitter(query_time_max) + std::chrono::hours{1};
   if (const auto told = request.context().patience_ms(); told > 0)
     return std::min(milliseconds{told}, most);
-  return wait_of(request) + default_request_timeout();
+  return wait_of(request) + default_request_timeout(hold_timeout);
 }
 
 // What is left for whoever is asked next.

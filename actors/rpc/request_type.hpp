@@ -45,7 +45,8 @@ class request_type {
   virtual const m::ReadOptions* options(const message& request) const = 0;
   virtual m::ReadOptions* mutable_options(message& request) const = 0;
   virtual const m::QueryMeta* meta(const message& response) const = 0;
-  virtual std::chrono::milliseconds timeout(const message& request) const = 0;
+  virtual std::chrono::milliseconds timeout(const message& request,
+                                            std::chrono::nanoseconds hold_timeout) const = 0;
   virtual bool blocks(const message& request) const = 0;
   // Into one request for each source, which passes the stages in its place.
   virtual bool is_split(const message& request) const = 0;

@@ -60,8 +60,9 @@ class request_type_of final : public request_type {
     else
       return nullptr;
   }
-  std::chrono::milliseconds timeout(const message& request) const override {
-    return patience_of(as(request));
+  std::chrono::milliseconds timeout(const message& request,
+                                    std::chrono::nanoseconds hold_timeout) const override {
+    return patience_of(as(request), hold_timeout);
   }
   bool blocks(const message& request) const override { return wait_of(as(request)).count() > 0; }
   bool is_split(const message& request) const override {

@@ -8,13 +8,13 @@ messages::result<void> report_write(const std::filesystem::path& file,
                                     messages::result<void> outcome) {
   const auto folder = file.parent_path().filename().string();
   if (outcome)
-    clear_condition("disk_write", folder);
+    process_conditions().clear("disk_write", folder);
   else if (outcome.error().code == messages::errc::io)
-    raise_condition({.kind = "disk_write",
-                     .subject = folder,
-                     .title = "The agent on {node} cannot write to its data directory",
-                     .cause = outcome.error().detail},
-                    std::chrono::minutes{1});
+    process_conditions().raise({.kind = "disk_write",
+                                .subject = folder,
+                                .title = "The agent on {node} cannot write to its data directory",
+                                .cause = outcome.error().detail},
+                               std::chrono::minutes{1});
   return outcome;
 }
 

@@ -113,18 +113,4 @@ class condition_table {
 // The agent's table, for code that has no node_context, such as the log's sinks.
 condition_table& process_conditions();
 
-inline void raise_condition(condition raised, std::chrono::milliseconds lifetime) {
-  process_conditions().raise(std::move(raised), lifetime);
-}
-inline void clear_condition(condition_kind kind, const std::string& subject = {}) {
-  process_conditions().clear(kind, subject);
-}
-[[nodiscard]] inline held_conditions hold_conditions(
-    std::vector<condition> held, std::chrono::milliseconds lifetime = until_cleared) {
-  return process_conditions().hold(std::move(held), lifetime);
-}
-inline std::vector<condition> current_conditions() {
-  return process_conditions().current();
-}
-
 }  // namespace troupe::actors

@@ -29,11 +29,12 @@ constexpr std::string_view capacity_limits[] = {"dns_questions_waiting_max",
 void raise_if_at_capacity(std::string_view limit) {
   static log_limit once_a_second;
   if (std::ranges::count(capacity_limits, limit) > 0 && once_a_second.may_tell())
-    raise_condition({.kind = "shedding",
-                     .subject = std::string(limit),
-                     .title = "The agent on {node} has reached the limit " + std::string(limit),
-                     .remedy = "limit"},
-                    std::chrono::seconds{10});
+    process_conditions().raise(
+        {.kind = "shedding",
+         .subject = std::string(limit),
+         .title = "The agent on {node} has reached the limit " + std::string(limit),
+         .remedy = "limit"},
+        std::chrono::seconds{10});
 }
 
 // By position in limit_names(). Null: not exported.

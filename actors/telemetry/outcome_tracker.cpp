@@ -19,7 +19,7 @@ void outcome_tracker::on_failure(const std::string& request_class, condition if_
   auto& found = streaks_.try_emplace(request_class, streak{now, now}).first->second;
   found.last = now;
   if (now - found.first >= lasting)
-    found.held = hold_conditions({std::move(if_lasting)}, lifetime);
+    found.held = process_conditions().hold({std::move(if_lasting)}, lifetime);
   has_failures_ = true;
 }
 

@@ -2,7 +2,6 @@
 
 #include <string>
 
-#include "actors/cluster_view/seen_state.hpp"
 #include "actors/rpc/results/cache_budget.hpp"
 #include "actors/runtime/isolation.hpp"
 #include "actors/system/process_memory.hpp"
@@ -33,7 +32,7 @@ process_gauges::process_gauges(metrics_registry& metrics)
   register_exception_metrics();
 }
 
-void process_gauges::update() {
+void process_gauges::update(std::chrono::milliseconds state_age) {
   actor_meter::publish_all();
   cache_limit_.set(static_cast<double>(process_cache_budget.limit()));
   for (std::size_t kind = 0; kind < cache_bytes_.size(); ++kind)
@@ -43,7 +42,7 @@ void process_gauges::update() {
   allocated_.set(static_cast<double>(memory.anonymous_bytes));
   from_system_.set(static_cast<double>(memory.anonymous_bytes + memory.swapped_bytes));
   resident_.set(static_cast<double>(memory.resident_bytes));
-  state_age_.set(std::chrono::duration<double>(process_seen_state().age()).count());
+  state_age_.set(std::chrono::duration<double>(state_age).count());
 }
 
 }  // namespace troupe::actors

@@ -2,6 +2,7 @@
 // when they are about to be shown.
 #pragma once
 
+#include <chrono>
 #include <vector>
 
 #include "actors/telemetry/metrics.hpp"
@@ -12,7 +13,7 @@ class process_gauges {
  public:
   explicit process_gauges(metrics_registry& metrics);
 
-  void update();
+  void update(std::chrono::milliseconds state_age);
 
  private:
   gauge_metric& allocated_;

@@ -123,11 +123,11 @@ template <class Request>
 void simulated_agent::forward(Request request, server_link::response_handler done, watch* of) {
   auto content = std::make_unique<Request>(std::move(request));
   auto* context = content->mutable_context();
-  context->set_patience_ms(actors::patience_of(*content).count());
+  context->set_patience_ms(actors::patience_of(*content, actors::default_hold_timeout).count());
   m::ReadOptions* options = nullptr;
   if constexpr (actors::has_read_options<Request>)
     options = content->mutable_options();
-  const retry_schedule schedule(steady_clock::now(), actors::hold_timeout(),
+  const retry_schedule schedule(steady_clock::now(), actors::default_hold_timeout,
                                 options != nullptr ? *options : m::ReadOptions());
   send(std::make_shared<forwarded>(
       forwarded{std::move(content), context, options, schedule, std::move(done), of}));

@@ -88,7 +88,7 @@ void dns_health::review_token(const actors::access_rules& access, const dns_sett
                      .cause = context.token().empty() ? "It has no token"
                                                       : "Its token lacks service:read or node:read",
                      .remedy = "dns_token"});
-  token_conditions_ = actors::hold_conditions(std::move(found));
+  token_conditions_ = actors::process_conditions().hold(std::move(found));
 }
 
 }  // namespace troupe::gateway::dns

@@ -129,6 +129,7 @@ gateway::gateway(caf::actor_config& config, const actors::node_context& node,
       lane_(lane),
       admission_(std::make_shared<actors::admission::admission_queue>(*node.thread)),
       times_(*node.metrics) {
+  options_.rpc_hold_timeout = node.hold_timeout;
   if (!needs_.shared)
     needs_.shared = std::make_shared<actors::shared_answers>();
   api_response configured;
@@ -201,7 +202,7 @@ void gateway::run_admitted(exchange& what) {
     if (options_.acl_enabled || !is_acl_route(what.request.path) || knows({}))
       return what.run(*this, what);
     // A client that has just joined must not say that ACLs are off before its servers have.
-    return when_known({}, [this, ticket = wait(what, actors::timeout_after_hold({}))] {
+    return when_known({}, [this, ticket = wait(what, node_.timeout_after_hold({}))] {
       options_.acl_enabled = node_.access->enabled();
       if (auto* waiting = take(ticket))
         isolate(*waiting, [&] { waiting->run(*this, *waiting); });

@@ -62,7 +62,7 @@ struct gateway_options {
   std::size_t body_bytes_max = messages::limits::request_body_bytes_max;
   std::chrono::nanoseconds default_query_time = messages::limits::no_timeout;
   std::chrono::nanoseconds max_query_time = messages::limits::no_timeout;
-  std::chrono::nanoseconds rpc_hold_timeout = actors::hold_timeout();
+  std::chrono::nanoseconds rpc_hold_timeout = actors::default_hold_timeout;
 };
 
 // What a connection is told.

@@ -49,9 +49,9 @@ void gateway::when_known(const messages::RequestContext& asked, const std::funct
   if (lagging != nullptr)
     query.mutable_options()->set_consistency(messages::STALE);
   // A lagging server's metrics are needed most when no other server responds.
-  const auto timeout =
-      lagging != nullptr ? caf::duration(std::chrono::seconds{2}) : caf::duration(caf::infinite);
-  request(actor_for(is_client ? target::cache : target::router), timeout, std::move(query))
+  const auto& resolver = actor_for(is_client ? target::cache : target::router);
+  (lagging != nullptr ? request(resolver, std::chrono::seconds{2}, std::move(query))
+                      : request(resolver, caf::infinite, std::move(query)))
       .then(
           [then, lagging, secret = asked.token()](const messages::AclRights& rights) {
             if (lagging != nullptr)
@@ -91,7 +91,7 @@ void gateway::measure_callers() {
 void gateway::when_allowed(exchange& what, actors::resource of, const std::string& name,
                            actors::access wanted, std::function<void(exchange&)> then) {
   const auto asked = caller_of(what.request);
-  const auto ticket = wait(what, actors::timeout_after_hold(answer_margin));
+  const auto ticket = wait(what, node_.timeout_after_hold(answer_margin));
   when_known(asked, [this, asked, ticket, of, name, wanted, then = std::move(then)] {
     auto* waiting = take(ticket);
     if (waiting == nullptr)

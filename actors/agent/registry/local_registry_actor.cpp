@@ -281,7 +281,7 @@ caf::result<m::LocalServices> local_registry_state::on_services(
       m::filter::expression::compile(query.filter(), *m::AgentService::descriptor());
   if (!filter)
     return to_caf(filter.error());
-  const filter_deadline deadline(patience_passed_on(patience_of(query)));
+  const filter_deadline deadline(patience_passed_on(patience_of(query, node_.hold_timeout)));
   m::LocalServices answer;
   for (const auto& [id, entry] : state_->services()) {
     if (!(*who)->may.allow(resource::service, entry.service.service(), access::read)) {
@@ -336,7 +336,7 @@ caf::result<m::LocalChecks> local_registry_state::on_checks(const m::LocalChecks
   const auto filter = m::filter::expression::compile(query.filter(), *m::HealthCheck::descriptor());
   if (!filter)
     return to_caf(filter.error());
-  const filter_deadline deadline(patience_passed_on(patience_of(query)));
+  const filter_deadline deadline(patience_passed_on(patience_of(query, node_.hold_timeout)));
   m::LocalChecks answer;
   for (const auto& [id, entry] : state_->checks()) {
     const bool of_service = !entry.shown.service_id().empty();

@@ -12,6 +12,7 @@
 #include "actors/authorization/own_request.hpp"
 #include "actors/catalog/requests.hpp"
 #include "actors/cluster/requests.hpp"
+#include "actors/cluster_view/seen_state.hpp"
 #include "actors/mesh/ca/requests.hpp"
 #include "actors/rpc/filter_deadline.hpp"
 #include "actors/rpc/patience.hpp"
@@ -159,7 +160,8 @@ class agent_self_state : public actor_state<agent_self_actor> {
     if (!filter)
       return to_caf(filter.error());
     auto promise = self_->make_response_promise<m::Members>();
-    const auto until = filter_deadline::clock::now() + patience_passed_on(patience_of(query));
+    const auto until =
+        filter_deadline::clock::now() + patience_passed_on(patience_of(query, node_.hold_timeout));
     const auto show = [who = *found, filter = std::move(*filter), until, wan = query.wan(),
                        promise](m::Members& all) mutable {
       const filter_deadline deadline(until);
@@ -201,7 +203,7 @@ class agent_self_state : public actor_state<agent_self_actor> {
 
   void start_metrics() {
     process_.emplace(*node_.metrics);
-    process_->update();
+    process_->update(node_.seen->age());
     if (!settings_.host_metrics_of.empty())
       host_.emplace(*node_.metrics, settings_.host_metrics_of).update();
     intervals_.emplace(*node_.metrics, node_.unix_now_ns);
@@ -237,7 +239,7 @@ class agent_self_state : public actor_state<agent_self_actor> {
   }
 
   m::AgentMetrics present_values() {
-    process_->update();
+    process_->update(node_.seen->age());
     m::AgentMetrics answer;
     answer.set_prometheus(to_prometheus(node_.metrics->totals(), *settings_.naming->load()) +
                           to_prometheus(read_process_facts(node_.unix_now_ns())));
@@ -288,7 +290,7 @@ class agent_self_state : public actor_state<agent_self_actor> {
   }
 
   void end_interval() {
-    process_->update();
+    process_->update(node_.seen->age());
     if (host_)
       host_->update();
     look_at_certificate();

@@ -38,7 +38,7 @@ class configuration_flow : public std::enable_shared_from_this<configuration_flo
   // A key can take longer than the caller waits. It must not be told of a timeout, and the root be
   // rotated afterwards.
   void start() {
-    const auto timeout = patience_of(request_);
+    const auto timeout = patience_of(request_, router_.hold_timeout());
     router_.after(timeout - std::min(timeout / 4, commit_margin), [weak = weak_from_this()] {
       if (const auto self = weak.lock())
         self->on_deadline();

@@ -77,7 +77,8 @@ void enrollment::on_found(m::Enrolled& found) {
 // Other codes mean that the servers are not ready, which has problems of its own.
 void enrollment::deny(const m::failure& why) {
   if (why.code == errc::forbidden || why.code == errc::bad_request)
-    raise_condition(refused_enrollment(request_, why.detail), refused_enrollment_lifetime);
+    process_conditions().raise(refused_enrollment(request_, why.detail),
+                               refused_enrollment_lifetime);
   refuse(to_caf(why));
 }
 

@@ -1,7 +1,6 @@
 #include "actors/mesh/topology/intention_index.hpp"
 
 #include "actors/blocking_query/keep_if.hpp"
-#include "actors/cluster_view/server_facts.hpp"
 #include "messages/text/ascii.hpp"
 #include "storage/lmdb/key.hpp"
 
@@ -18,9 +17,7 @@ std::string pair_key(std::string_view source, std::string_view peer, std::string
 intention_index::intention_index(const storage::read_transaction& txn,
                                  const messages::TopologyViewpoint& from,
                                  const messages::ServiceIntentions* proposed)
-    : default_allow_(from.has_default_allow()
-                         ? from.default_allow()
-                         : process_facts().intentions_allow_by_default.load()) {
+    : default_allow_(from.default_allow()) {
   storage::read_intentions(txn, rows_);
   if (proposed != nullptr) {
     reads::keep_if(rows_, [name = messages::folded(proposed->name())](const auto& row) {

@@ -2,6 +2,7 @@
 #pragma once
 
 #include "actors/mesh/topology/traffic_requests.hpp"
+#include "actors/mesh/topology/viewpoint.hpp"
 #include "actors/rpc/request_rule.hpp"
 #include "messages/cluster/datacenter_status.pb.h"
 #include "messages/mesh/topology.pb.h"
@@ -10,13 +11,15 @@ namespace troupe::actors {
 
 template <>
 struct rule<m::TopologyQuery> : answered<m::Topology, answerer::state_reader>,
-                                shows_what_may_be_seen {};
+                                shows_what_may_be_seen,
+                                completes_viewpoint<m::TopologyQuery, m::Topology> {};
 
 // Like IntentionCheckQuery, it shows decisions to whoever may read the destination.
 template <>
 struct rule<m::ServiceTopologyQuery>
     : answered<m::ServiceTopology, answerer::state_reader>,
-      needs<resource::service, access::read, &m::ServiceTopologyQuery::service> {
+      needs<resource::service, access::read, &m::ServiceTopologyQuery::service>,
+      completes_viewpoint<m::ServiceTopologyQuery, m::ServiceTopology> {
   static bool varies_by_caller(const m::ServiceTopologyQuery& /*request*/) { return true; }
 };
 

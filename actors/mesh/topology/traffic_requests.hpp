@@ -1,6 +1,7 @@
 // The requests about observed traffic. Only the leader has it, so they all go there.
 #pragma once
 
+#include "actors/mesh/topology/viewpoint.hpp"
 #include "actors/rpc/request_rule.hpp"
 #include "messages/mesh/traffic.pb.h"
 
@@ -36,8 +37,10 @@ template <>
 struct rule<m::TrafficQuery> : traffic_read<m::TrafficQuery, m::Traffic>, shows_what_may_be_seen {};
 
 template <>
-struct rule<m::IntentionImpactQuery> : traffic_read<m::IntentionImpactQuery, m::IntentionImpact>,
-                                       shows_what_may_be_seen {};
+struct rule<m::IntentionImpactQuery>
+    : traffic_read<m::IntentionImpactQuery, m::IntentionImpact>,
+      shows_what_may_be_seen,
+      completes_viewpoint<m::IntentionImpactQuery, m::IntentionImpact> {};
 
 // ACL filters: see blocking_query/visible.hpp.
 bool leave_visible(const caller& who, m::Traffic& answer);

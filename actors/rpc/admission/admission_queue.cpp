@@ -75,10 +75,10 @@ messages::failure shed_failure(request_class kind, shed_cause cause) {
 void report_shed(shed_cause cause) {
   shed_requests().add();
   if (static log_limit once_a_second; once_a_second.may_tell())
-    raise_condition({.kind = "shedding",
-                     .title = "The agent on {node} sheds requests",
-                     .cause = std::string(report_of(cause).text)},
-                    std::chrono::seconds{10});
+    process_conditions().raise({.kind = "shedding",
+                                .title = "The agent on {node} sheds requests",
+                                .cause = std::string(report_of(cause).text)},
+                               std::chrono::seconds{10});
   if (auto& report = report_of(cause); report.warnings.take(steady_now()))
     log::warn("admission: shedding requests: {}", report.text);
 }

@@ -166,7 +166,8 @@ request_cache_state::request_cache_state(caf::actor_config& config, const node_c
 request_cache_state::behavior_type request_cache_state::make_behavior() {
   if (auto client = std::dynamic_pointer_cast<tokens::told_access>(node_.access)) {
     resolver_ = std::make_unique<tokens::token_resolver>(
-        std::move(client), std::minstd_rand(static_cast<std::uint32_t>(node_.random_seed())));
+        std::move(client), std::minstd_rand(static_cast<std::uint32_t>(node_.random_seed())),
+        node_.hold_timeout);
     tick_later();
   }
   if (node_.access)
@@ -183,7 +184,6 @@ request_cache_state::behavior_type request_cache_state::behavior_for(request_lis
       // From the gateways, and whoever follows an answer.
       [this](Requests& query) { return on_query(query); }...,
       [this](const m::CancelQuery& cancel) { on_cancel(cancel); },
-
   };
 }
 

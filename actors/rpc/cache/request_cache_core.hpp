@@ -53,6 +53,8 @@ using fetch_id = messages::named<struct cache_fetch_tag, std::uint64_t>;
 // The name by which CancelQuery knows who waits; 0: none.
 using query_ticket = messages::named<struct cache_ticket_tag, std::uint64_t>;
 
+inline constexpr std::chrono::seconds fetch_margin{5};  // beyond the hold timeout
+
 struct request_cache_options {
   std::size_t entries_max = messages::limits::cache_entries_max;
   std::size_t bytes_max = SIZE_MAX;
@@ -64,7 +66,7 @@ struct request_cache_options {
   duration default_query_time = messages::limits::no_timeout;
   duration max_query_time = messages::limits::no_timeout;
   // What a server may take to answer, beyond the wait it was asked for.
-  duration answer_time_max = actors::timeout_after_hold(std::chrono::seconds(5));
+  duration answer_time_max = default_hold_timeout + fetch_margin;
 };
 
 // The token that an entry is fetched with, and a digest of its permissions at that time.

@@ -9,8 +9,8 @@ namespace troupe::actors::consul {
 
 namespace {
 
-bool follows_consul(const std::string& datacenter) {
-  return process_seen_state().with_core(datacenter, [](const auto& core) {
+bool follows_consul(seen_state& seen, const std::string& datacenter) {
+  return seen.with_core(datacenter, [](const auto& core) {
     return core.known().followed.cluster == consul_cluster_id;
   });
 }
@@ -36,17 +36,18 @@ m::failure refuse_restore(const transfer_server& server, m::RestoreArchive reque
 
 }  // namespace
 
-m::result<void> check_storable(const std::string& datacenter, const Message& row) {
-  if (!follows_consul(datacenter))
+m::result<void> check_storable(seen_state& seen, const std::string& datacenter,
+                               const Message& row) {
+  if (!follows_consul(seen, datacenter))
     return {};
   const auto encoded = consul_requests().encode(row);
   return encoded ? m::result<void>() : encoded.error();
 }
 
-std::optional<m::result<void>> upload_snapshot(link::peer_link_needs link,
+std::optional<m::result<void>> upload_snapshot(seen_state& seen, link::peer_link_needs link,
                                                const link::link_directory& servers,
                                                const m::RestoreArchive& request) {
-  if (!follows_consul(link.own.datacenter()))
+  if (!follows_consul(seen, link.own.datacenter()))
     return std::nullopt;
   const auto restorable = check_restorable(request.path());
   std::optional<m::result<void>> outcome;

@@ -29,11 +29,11 @@ class server_search;
 // A request of any type, and what its way has to know of it.
 class travelling_request {
  public:
-  travelling_request(const request_type& type, caf::message content)
+  travelling_request(const request_type& type, caf::message content, nanoseconds hold_timeout)
       : type_(&type),
         is_for_the_leader_(type.is_for_the_leader(m::protobuf_in(content))),
         sender_has_choice_(type.context(m::protobuf_in(content)).needs_current()),
-        patience_(type.timeout(m::protobuf_in(content))),
+        patience_(type.timeout(m::protobuf_in(content), hold_timeout)),
         content_(std::move(content)) {}
 
   // What was sent is copied before it changes: who got it may be reading it.

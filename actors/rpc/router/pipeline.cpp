@@ -22,12 +22,12 @@ bool reads_state(const request_type& type) {
 }
 
 m::failure state_behind_failure() {
-  raise_condition({"state_behind",
-                   {},
-                   "A server without a leader lacks a write that agents have seen",
-                   {},
-                   false},
-                  std::chrono::seconds{10});
+  node_.conditions->raise({"state_behind",
+                           {},
+                           "A server without a leader lacks a write that agents have seen",
+                           {},
+                           false},
+                          std::chrono::seconds{10});
   return {m::errc::no_leader,
           "No cluster leader: the remaining servers lack a write that this agent has "
           "seen, which may have revoked access; restore the quorum, or accept their "
@@ -134,7 +134,7 @@ bool router_state::choose(routed_request& request) {
     case route::forward:
       if (auto encodable = type.check_encodable(message); !encodable)
         return refuse(encodable.error());
-      forward(travelling_request(type, std::move(request.content)));
+      forward(travelling_request(type, std::move(request.content), hold_timeout()));
       return false;
     default:
       // Once a write has begun, no step of it may be refused as if it had not.

@@ -21,7 +21,7 @@ router_state::router_state(caf::actor_config& config, const node_context& node, 
       needs_(std::move(needs)),
       servers_(needs_.others, node_.leads, is_client(), node_.random_seed()),
       metrics_(*node_.metrics),
-      lists_(std::make_shared<held_lists>(home)),
+      lists_(std::make_shared<held_lists>(*node.thread)),
       settling_{.datacenter = node_.datacenter,
                 .connect_enabled = needs_.connect_enabled,
                 .datacenters = needs_.others.datacenters,
@@ -31,7 +31,8 @@ router_state::router_state(caf::actor_config& config, const node_context& node, 
                 .acl_replication = needs_.acl_replication,
                 .bootstrap_reset = needs_.bootstrap_reset,
                 .enrollment = needs_.enrollment,
-                .prepare_registration = needs_.prepare_registration} {
+                .prepare_registration = needs_.prepare_registration,
+                .intentions_allow_by_default = needs_.intentions_allow_by_default} {
   if (is_client()) {
     node_.access = nullptr;  // the servers authorize what it forwards
     return;

@@ -63,6 +63,7 @@ struct router_needs {
   std::shared_ptr<request_limits> limits = {};
   std::shared_ptr<signing_limit> signing = {};
   bool searches_for_relays = false;  // one router of a server does
+  bool intentions_allow_by_default = false;
 };
 
 class router_state : public relay_actor<router_actor> {

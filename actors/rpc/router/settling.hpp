@@ -27,6 +27,7 @@ struct settling {
   std::function<m::EnrollmentTerms()> enrollment = {};         // unset: nobody enrolls here
                                                                // What depends on the stored rows.
   std::function<m::result<void>(m::RegisterRequest&)> prepare_registration = {};
+  bool intentions_allow_by_default = false;
 };
 
 // For a report that counts only from the agent that it names.

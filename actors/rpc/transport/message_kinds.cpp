@@ -18,9 +18,9 @@ namespace {
 using kind_map = std::unordered_map<std::type_index, message_kind>;
 
 template <class T>
-nanoseconds patience(const void* at) {
+nanoseconds patience(const void* at, nanoseconds hold_timeout) {
   if constexpr (says_who_asks<T>)
-    return patience_of(*static_cast<const T*>(at));
+    return patience_of(*static_cast<const T*>(at), hold_timeout);
   else
     return nanoseconds::max();
 }
@@ -132,7 +132,9 @@ message_kind routed_kind(const request_type& type) {
   kind.name = type.name();
   kind.for_router = true;
   kind.as_message = held;
-  kind.patience = [&type](const void* at) -> nanoseconds { return type.timeout(held(at)); };
+  kind.patience = [&type](const void* at, nanoseconds hold_timeout) -> nanoseconds {
+    return type.timeout(held(at), hold_timeout);
+  };
   kind.blocks = [&type](const void* at) { return type.blocks(held(at)); };
   kind.query_ticket = [&type](const void* at) { return type.context(held(at)).ticket(); };
   kind.from_bytes = [&type](const std::string& bytes, const link_peer& peer) {

@@ -44,7 +44,7 @@ struct message_kind {
   // These take the message itself, wherever it is kept.
   std::function<const google::protobuf::MessageLite&(const void* message)> as_message;
   // How long an answer is waited for; max(): it does not say.
-  std::function<nanoseconds(const void* message)> patience;
+  std::function<nanoseconds(const void* message, nanoseconds hold_timeout)> patience;
   // Whether it waits for a change at the other side.
   std::function<bool(const void* message)> blocks;
   // Names it for CancelQuery, and is what a CancelQuery names; 0: none.

@@ -87,7 +87,7 @@ void peer_link::take(envelope message, const message_kind& kind, role to, caf::m
   if (kind.one_way)
     return take_one_way({to, &kind, std::move(content)}, shape.bytes);
   shape.blocking = kind.blocks(content.get(0));
-  const auto patience = kind.patience(content.get(0));
+  const auto patience = kind.patience(content.get(0), node_.hold_timeout);
   shape.arrived = now();
   shape.deadline = shape.arrived +
                    (shape.blocking ? patience : std::min(patience, needs_.options.request_timeout));

@@ -76,10 +76,11 @@ m::result<void> check_history(const leadership& server, const std::string& datac
     const auto theirs = m::history_text({seen.cluster_id(), seen.generation()});
     // Those agents may have no token with which to report it.
     if (granted == history::access::register_services && server.leader_known())
-      raise_condition({"cluster_refused", datacenter,
-                       fmt::format("Agents refuse cluster {} of {}", own, datacenter),
-                       fmt::format("They follow cluster {}, which is down", theirs), true},
-                      refusal_lifetime);
+      process_conditions().raise(
+          {"cluster_refused", datacenter,
+           fmt::format("Agents refuse cluster {} of {}", own, datacenter),
+           fmt::format("They follow cluster {}, which is down", theirs), true},
+          refusal_lifetime);
     if (needed && granted >= *needed)
       return {};
     if (server.cluster_id() == 0)
@@ -134,14 +135,15 @@ m::failure node_conflict_failure(const std::string& holder) {
 void report_node_conflict(const std::string& node, const std::string& address,
                           const std::string& holder) {
   if (holder.empty())
-    return clear_condition("node_conflict", address);
-  raise_condition({"node_conflict",
-                   address,
-                   fmt::format("The agent {} at {} has the node name or ID of the one at {}",
-                               m::go_quote(node), address, holder),
-                   {},
-                   true},
-                  2 * refusal_lifetime);
+    return process_conditions().clear("node_conflict", address);
+  process_conditions().raise(
+      {"node_conflict",
+       address,
+       fmt::format("The agent {} at {} has the node name or ID of the one at {}", m::go_quote(node),
+                   address, holder),
+       {},
+       true},
+      2 * refusal_lifetime);
 }
 
 }  // namespace troupe::actors::link

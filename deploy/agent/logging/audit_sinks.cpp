@@ -52,12 +52,13 @@ class audit_file {
     if (!log_limit_.may_tell())
       return;
     actors::log::error("agent.audit: sink {} is losing lines ({} so far): {}", name_, total, why);
-    actors::raise_condition({.kind = "audit_log",
-                             .subject = name_,
-                             .title = "The audit log " + name_ + " on {node} loses lines",
-                             .cause = std::string(why),
-                             .is_critical = true},
-                            std::chrono::minutes{1});
+    actors::process_conditions().raise(
+        {.kind = "audit_log",
+         .subject = name_,
+         .title = "The audit log " + name_ + " on {node} loses lines",
+         .cause = std::string(why),
+         .is_critical = true},
+        std::chrono::minutes{1});
   }
 
   void log_total(std::size_t pending) const {

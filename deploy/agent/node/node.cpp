@@ -126,7 +126,6 @@ void node::parts::fill_context() {
 }
 
 result<void> node::parts::start(callbacks tell) {
-  actors::set_hold_timeout(config.performance.rpc_hold_timeout);
   if (auto opened = data.open_data(security); !opened)
     return opened;
   if (auto loaded = security.load_tls(config); !loaded)

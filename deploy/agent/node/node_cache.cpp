@@ -12,6 +12,7 @@ void rpc_actors::start_cache() {
   actors::cache::request_cache_options options;
   options.default_query_time = config.default_query_time;
   options.max_query_time = config.max_query_time;
+  options.answer_time_max = host.context.timeout_after_hold(actors::cache::fetch_margin);
   cache = actors::cache::start(host.context, options);
 }
 

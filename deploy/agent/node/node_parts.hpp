@@ -71,14 +71,14 @@ using find_raft_peer = decltype(actors::node_context::find_server);
 
 // What actors publish about the cluster, for any thread.
 struct cluster_view {
-  std::shared_ptr<actors::seen_state> seen{&actors::process_seen_state(), [](void*) {}};
+  std::shared_ptr<actors::seen_state> seen = actors::make_seen_state();
   actors::leadership leads{seen};
   std::shared_ptr<actors::link::link_directory> servers =
       std::make_shared<actors::link::link_directory>();
   // Of a server; empty until its pools were looked at.
   shared_latest<actors::wan::federation> datacenters =
       make_latest(std::make_shared<const actors::wan::federation>());
-  std::shared_ptr<actors::server_facts> facts{&actors::process_facts(), [](void*) {}};
+  std::shared_ptr<actors::server_facts> facts = std::make_shared<actors::server_facts>();
   std::shared_ptr<actors::node_directory> nodes = std::make_shared<actors::node_directory>();
   shared_latest<actors::bootstrap_wait> bootstrap_wait = make_latest<actors::bootstrap_wait>();
 
@@ -166,7 +166,6 @@ struct actor_host {
 
   void start(const agent_config& config);
   void set_cache_budget(const agent_config& config) const;
-
   void join();  // waits for the actors, and then ends the threads
   void release();
 };
@@ -253,7 +252,7 @@ struct rpc_actors : node_base, rpc_handles {
   std::shared_ptr<actors::rate_limit> calls = std::make_shared<actors::rate_limit>();
   std::shared_ptr<actors::document_cache> auth_documents =
       std::make_shared<actors::document_cache>();
-  std::shared_ptr<void> seen_state_guard = {};  // takes `leads` out of process_seen_state()
+  std::shared_ptr<void> seen_state_guard = {};  // takes `leads` out of view.seen
 
   void start_routers();
   messages::result<void> start_links();

@@ -50,13 +50,10 @@ result<void> admit_consul_server(const agent_config& config, const actors::wan::
                                ", where dc is another datacenter of the WAN pool"};
 }
 
-void publish_facts(const agent_config& config, const std::string& id) {
-  auto& facts = actors::process_facts();
+bool intentions_allow_by_default(const agent_config& config) {
   const auto& policy = config.default_intention_policy;
-  facts.id.store(std::make_shared<const std::string>(id));
-  facts.intentions_allow_by_default =
-      policy.empty() ? !config.acl.enabled || config.acl.default_policy == "allow"
-                     : policy == "allow";
+  return policy.empty() ? !config.acl.enabled || config.acl.default_policy == "allow"
+                        : policy == "allow";
 }
 
 }  // namespace
@@ -115,13 +112,13 @@ actors::router::other_servers rpc_actors::other_servers() const {
 }
 
 void rpc_actors::start_routers() {
-  publish_facts(config, data.id);
   const auto lookups = actors::lookup::start(host.context);
   const auto signing = std::make_shared<actors::signing_limit>();
   for (std::size_t i = 0; i < host.threads.size(); ++i) {
     const auto context = host.context.on(*host.threads[i]);
     actors::router::router_needs needs;
     needs.connect_enabled = config.connect.enabled;
+    needs.intentions_allow_by_default = intentions_allow_by_default(config);
     needs.others = other_servers();
     needs.calls = calls;
     needs.handlers = host.handlers[i];
@@ -215,7 +212,6 @@ void rpc_actors::start_server_keeper() {
   wishes.tell_links = [to = links](const actors::m::KnownServers& known) {
     caf::anon_send(to, known);
   };
-
   wishes.import_snapshot = snapshot_importer(*data.directory, config);
   wishes.wait = view.bootstrap_wait;
   if (may_yield(config))

@@ -40,7 +40,7 @@ void repeat_disk_work(actors::io_thread& home, const std::function<void()>& work
 }
 
 void rpc_actors::track_seen_state(actors::link::link_options& options) {
-  auto& seen = actors::process_seen_state();
+  auto& seen = *view.seen;
   options.seen = &seen;
   options.server = config.server ? &view.leads : nullptr;
   options.nodes = view.nodes;
@@ -74,7 +74,6 @@ void rpc_actors::track_seen_state(actors::link::link_options& options) {
 void agent_actors::start_cluster_monitor(std::function<void()> give_up) {
   actors::cluster_monitor::monitor_settings given;
   given.servers = view.servers;
-
   if (config.server) {
     given.leader_duties = caf::actor_cast<caf::actor>(server.duties);
     given.nodes = view.nodes;

@@ -83,10 +83,10 @@ result<void> agent_actors::start_registry() {
   services = settings_of_it.services;
   settings_of_it.is_local_address = may_be_local_address;
   settings_of_it.is_leaving = [this] { return is_leaving.load(); };
-  settings_of_it.check_storable = [datacenter =
-                                       config.datacenter](const messages::NodeService& service) {
-    return actors::consul::check_storable(datacenter, service);
-  };
+  settings_of_it.check_storable =
+      [seen = view.seen, datacenter = config.datacenter](const messages::NodeService& service) {
+        return actors::consul::check_storable(*seen, datacenter, service);
+      };
   settings_of_it.on_proxies = proxy_reporter(mesh);
   auto context = host.context;
   if (security.registry_access)
@@ -110,8 +110,9 @@ void agent_actors::start_restorer() {
   link.own.set_datacenter(config.datacenter);
   link.own_address = config.bind_addr;
   rpc.security.seal_links(link.options);
-  const auto upload = [link, servers = rpc.view.servers](const messages::RestoreArchive& request) {
-    return actors::consul::upload_snapshot(link, *servers, request);
+  const auto upload = [link, seen = view.seen,
+                       servers = view.servers](const messages::RestoreArchive& request) {
+    return actors::consul::upload_snapshot(*seen, link, *servers, request);
   };
   restorer = actors::snapshots::start_restorer(host.context, {data.directory->path(), upload});
 }

@@ -51,7 +51,7 @@ messages::result<void> node_security::load_tls(const agent_config& from) const {
     const auto expiry = context->certificate()->not_after_unix_s;
     first_expiry = first_expiry == 0 ? expiry : std::min(first_expiry, expiry);
   }
-  actors::process_facts().certificate_expires = first_expiry;
+  view.facts->certificate_expires = first_expiry;
   return {};
 }
 

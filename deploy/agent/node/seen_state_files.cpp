@@ -162,11 +162,12 @@ void seen_state_files::save_marker(const actors::leadership& server) {
     std::filesystem::remove(file, error);
     has_marker_ = static_cast<bool>(error);
   } else if (has_marker_ && !server.leader_known()) {
-    actors::raise_condition({.kind = "state_behind",
-                             .subject = "restart",
-                             .title = "A restarted server has seen a newer state than its own",
-                             .remedy = "seen_state_marker"},
-                            std::chrono::seconds{3});
+    actors::process_conditions().raise(
+        {.kind = "state_behind",
+         .subject = "restart",
+         .title = "A restarted server has seen a newer state than its own",
+         .remedy = "seen_state_marker"},
+        std::chrono::seconds{3});
   }
 }
 

@@ -268,7 +268,7 @@ class held_stream final : public body_stream {
 }  // namespace
 
 void serve_stream(gateway& self, exchange& what, row_names names) {
-  const auto ticket = self.wait(what, actors::timeout_after_hold(answer_margin));
+  const auto ticket = self.wait(what, self.own_node().timeout_after_hold(answer_margin));
   const auto stream = std::make_shared<answer_stream>(self.entry(), self.thread(), what.request,
                                                       explicit_token(what.request),
                                                       make_events(what.request, names));

@@ -11,20 +11,20 @@ namespace {
 using namespace std::chrono_literals;
 
 bool is_raised(const std::string& cause) {
-  return std::ranges::any_of(current_conditions(),
+  return std::ranges::any_of(process_conditions().current(),
                              [&](const auto& each) { return each.cause.ends_with(cause); });
 }
 
 TEST(conditions, end_when_cleared_released_or_expired) {
   const condition sample{.kind = "task", .subject = "sample", .title = "t", .cause = "sample"};
-  raise_condition(sample, until_cleared);
+  process_conditions().raise(sample, until_cleared);
   EXPECT_TRUE(is_raised("sample"));
-  clear_condition("task", "sample");
+  process_conditions().clear("task", "sample");
   EXPECT_FALSE(is_raised("sample"));
-  auto held = hold_conditions({sample});
+  auto held = process_conditions().hold({sample});
   EXPECT_TRUE(is_raised("sample"));
-  held = hold_conditions({sample}, 0s);
-  raise_condition(sample, 0s);
+  held = process_conditions().hold({sample}, 0s);
+  process_conditions().raise(sample, 0s);
   EXPECT_FALSE(is_raised("sample"));
 }
 

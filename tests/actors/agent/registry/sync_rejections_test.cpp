@@ -15,12 +15,12 @@ class sync_rejections_test : public tests::local_state_fixture {
   }
   std::vector<condition> report_after_comparison() {
     rejections.report(state, true);
-    auto found = current_conditions();
+    auto found = process_conditions().current();
     std::erase_if(found, [](const auto& each) { return each.kind.name != "registration"; });
     return found;
   }
 
-  sync_rejections rejections;
+  sync_rejections rejections{process_conditions()};
   sync_step step;
 };
 
