@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "actors/peering/link_limits.hpp"
+#include "actors/runtime/backoff.hpp"
 #include "messages/peering/limits.hpp"
 #include "messages/peering/mesh_trust.hpp"
 #include "messages/text/utf8.hpp"
@@ -73,7 +74,8 @@ void dial_schedule::reset() {
 
 void dial_schedule::back_off(link_time now) {
   constexpr int doublings_max = 8;
-  const auto most = std::min(backoff_min * (1 << rounds_), backoff_max);
+  const auto most = std::chrono::floor<milliseconds>(
+      backoff{backoff_min, backoff_max, 0}.unreported_delay(rounds_, 0));
   rounds_ = std::min(rounds_ + 1, doublings_max);
   tried_ = 0;
   due_ = now + most / 2 + milliseconds(random_()) % (most / 2);

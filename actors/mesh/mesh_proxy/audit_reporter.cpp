@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "actors/runtime/backoff.hpp"
 #include "actors/runtime/outside.hpp"
 
 namespace troupe::actors::mesh_proxy {
@@ -53,7 +54,8 @@ void audit_reporter::on_reported(const messages::ConnectionsObserved& sent, bool
     return;
   }
   core_.on_failure(sent);
-  retry_pause_ = std::clamp(retry_pause_ * 2, audit_retry_min, audit_retry_max);
+  retry_pause_ = std::chrono::floor<decltype(retry_pause_)>(
+      backoff{audit_retry_min, audit_retry_max}.next(retry_pause_));
   timer_.start(retry_pause_);
 }
 

@@ -5,6 +5,8 @@
 #include <charconv>
 #include <cstdint>
 
+#include "actors/runtime/backoff.hpp"
+
 namespace troupe::actors::http_client {
 
 using messages::errc;
@@ -33,18 +35,19 @@ std::chrono::seconds retry_after(const response& received) {
 
 result<response> send_with_retries(const transport& over, const std::function<request()>& make,
                                    const retry_policy& policy) {
-  auto backoff = policy.first_pause;
+  auto least = policy.first_pause;
   for (int attempt = 1;; ++attempt) {
     auto outcome = over.send(make());
     if (attempt >= policy.attempts || !is_transient(outcome, policy))
       return outcome;
     const milliseconds asked = outcome ? retry_after(*outcome) : std::chrono::seconds{0};
-    const auto pause = std::min(std::max(backoff, asked), policy.pause_max);
+    const auto pause = std::min(std::max(least, asked), policy.pause_max);
     if (policy.on_retry)
       policy.on_retry(outcome, pause);
     if (!over.pause(pause))
       return failure{errc::unavailable, "canceled"};
-    backoff = std::min(backoff * 2, policy.pause_max);
+    least = std::chrono::floor<decltype(least)>(
+        backoff{policy.first_pause, policy.pause_max}.next(least));
   }
 }
 

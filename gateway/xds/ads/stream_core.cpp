@@ -5,6 +5,7 @@
 
 #include <fmt/core.h>
 
+#include "actors/runtime/backoff.hpp"
 #include "gateway/xds/ads/rejected_resources.hpp"
 #include "messages/limit_reached.hpp"
 
@@ -296,7 +297,9 @@ void stream_core::retry_rejected(resource_type type, time_point now) {
     retry.due = retry.due.value_or(now + retry.delay);
     if (now < *retry.due)
       continue;
-    retry = {retry.report, retry.version, std::min(2 * retry.delay, longest_retry_delay)};
+    retry = {retry.report, retry.version,
+             std::chrono::floor<decltype(retry.delay)>(
+                 actors::backoff{{}, longest_retry_delay}.next(retry.delay))};
     send_alone(type, name);
   }
 }

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "actors/runtime/backoff.hpp"
 #include "messages/mesh/endpoint_changes.hpp"
 
 namespace troupe::actors::mesh_proxy {
@@ -11,9 +12,8 @@ namespace {
 
 constexpr int hung_after_ticks = std::chrono::seconds(15) / supervisor_tick;
 constexpr int stable_after_ticks = std::chrono::seconds(60) / supervisor_tick;
-constexpr int longest_backoff_ticks = std::chrono::seconds(30) / supervisor_tick;
 // A whole tick passes, in which the agent notices a SIGTERM that was sent to both.
-constexpr int shortest_backoff_ticks = 2;
+constexpr backoff launch_backoff{2 * supervisor_tick, std::chrono::seconds{30}};
 
 }  // namespace
 
@@ -182,7 +182,8 @@ void supervisor_core::on_end(host_id ended) {
 void supervisor_core::on_failure(std::string why) {
   current_ = 0;
   failure_ = std::move(why);
-  backoff_ticks_ = std::clamp(backoff_ticks_ * 2, shortest_backoff_ticks, longest_backoff_ticks);
+  backoff_ticks_ =
+      static_cast<int>(launch_backoff.next(backoff_ticks_ * supervisor_tick) / supervisor_tick);
   ticks_to_launch_ = backoff_ticks_;
 }
 
