@@ -4,7 +4,6 @@
 
 #include <cstddef>
 #include <cstdint>
-#include <optional>
 #include <string>
 #include <string_view>
 #include <utility>
@@ -24,7 +23,14 @@ struct check_result {
   std::string output;
   bool not_run = false;  // this agent did not reach for the target
 
-  bool operator==(const check_result&) const = default;
+  // Of a watch's handler that failed. Unlike the output, it quotes no URL, body or printed text.
+  std::string cause = {};
+  bool cannot_start = false;
+
+  // As a check shows it.
+  bool operator==(const check_result& other) const {
+    return status == other.status && output == other.output && not_run == other.not_run;
+  }
 };
 
 inline check_result passing(std::string output) {

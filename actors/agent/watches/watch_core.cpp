@@ -91,6 +91,7 @@ watch_step watch_core::on_answer(watch_answer answer) {
                                                       answer.status, answer.body);
     step.complaint = fmt::format("Watch errored: type={} error=\"{}\" retry={}s", type_, why,
                                  step.pause.count());
+    step.failure = {messages::errc::failed, why};
     index_ = 0;
     hash_.clear();
     failures_ = std::min(failures_, 10);  // the pause grows no more

@@ -11,6 +11,7 @@
 #include <string>
 
 #include "actors/agent/watches/watch_plan.hpp"
+#include "messages/result.hpp"
 
 namespace troupe::actors::watches {
 
@@ -29,8 +30,9 @@ struct watch_news {
 
 struct watch_step {
   std::optional<watch_news> news;
-  std::chrono::seconds pause{0};  // before it asks again
-  std::string complaint;          // for the log
+  std::chrono::seconds pause{0};             // before it asks again
+  std::string complaint;                     // for the log
+  std::optional<messages::failure> failure;  // of the request
 };
 
 class watch_core {

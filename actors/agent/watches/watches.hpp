@@ -9,7 +9,7 @@
 #include <vector>
 
 #include "actors/agent/watches/watch_core.hpp"
-#include "actors/runtime/io_thread.hpp"
+#include "actors/runtime/node_context.hpp"
 
 namespace troupe::actors::watches {
 
@@ -20,8 +20,8 @@ using ask_function = std::function<std::shared_ptr<void>(
 
 class watches {
  public:
-  // The thread runs until end() has returned, and has ended before this object does.
-  explicit watches(io_thread& home);
+  // The context's thread runs until end() has returned, and has ended before this object does.
+  explicit watches(const node_context& node);
   ~watches();
   watches(const watches&) = delete;
   watches& operator=(const watches&) = delete;

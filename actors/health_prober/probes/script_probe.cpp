@@ -42,7 +42,8 @@ class script_probe::execution : public std::enable_shared_from_this<execution> {
         {.on_output = [self](std::string_view piece) { self->output_.append(piece); },
          .on_exit = [self](int code) { self->on_exit(code); }});
     if (!child)
-      return tell({check_status::critical, child.error().detail});
+      return tell(
+          {.output = child.error().detail, .cause = child.error().detail, .cannot_start = true});
     child_ = *child;
     deadline_.expires_after(std::chrono::nanoseconds{definition_->timeout()});
     deadline_.async_wait([self](const error_code& cancelled) {
@@ -71,11 +72,11 @@ class script_probe::execution : public std::enable_shared_from_this<execution> {
   void on_exit(int code) {
     deadline_.cancel();
     if (timed_out_)
-      return tell({check_status::critical, timeout_text()});
+      return tell({.output = timeout_text(), .cause = "timed out"});
     const auto status = code == 0   ? check_status::passing
                         : code == 1 ? check_status::warning
                                     : check_status::critical;
-    tell({status, output_text()});
+    tell({.status = status, .output = output_text(), .cause = fmt::format("exit status {}", code)});
   }
 
   std::string output_text() {

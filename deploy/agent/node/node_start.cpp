@@ -187,7 +187,7 @@ void agent_actors::publish_reload(const agent_config& in_effect,
 }
 
 void agent_actors::start_keeper(std::function<messages::result<void>()> on_leave) {
-  watches = std::make_unique<actors::watches::watches>(*host.threads.front());
+  watches = std::make_unique<actors::watches::watches>(host.context);
   apply(config);
   const auto on_reload = [this, leader = server.duties,
                           excluder = server.excluder](const agent_config& wanted) {
