@@ -9,6 +9,7 @@
 #include <caf/send.hpp>
 
 #include "actors/authorization/own_request.hpp"
+#include "actors/external_check/condition_kinds.hpp"
 #include "actors/external_check/external_definition.hpp"
 #include "actors/external_check/requests.hpp"
 #include "actors/runtime/actor_state.hpp"
@@ -142,7 +143,7 @@ class checker_state : public actor_state<check_listener> {
       log::warn("external checks: failed to report to the leader, will retry: {}", text_of(why));
     if (code == m::errc::forbidden || code == m::errc::conflict) {
       stop_all();
-      node_.conditions->raise({.kind = "external_checker",
+      node_.conditions->raise({.kind = condition_kinds::external_checker,
                                .subject = {},
                                .title = "The leader refuses this agent as an external checker",
                                .cause = text_of(why)},

@@ -9,6 +9,7 @@
 #include "actors/authorization/own_request.hpp"
 #include "actors/cluster_view/reaped_instance.hpp"
 #include "actors/cluster_view/state_changes.hpp"
+#include "actors/external_check/condition_kinds.hpp"
 #include "actors/external_check/coordinator_core.hpp"
 #include "actors/external_check/requests.hpp"
 #include "actors/rpc/writes.hpp"
@@ -213,7 +214,7 @@ class coordinator_state : public actor_state<check_coordinator_actor> {
     unmarked_ = checks;
     std::vector<condition> held;
     if (!checks.empty())
-      held.push_back({.kind = "external_checker",
+      held.push_back({.kind = condition_kinds::external_checker,
                       .subject = "unmarked",
                       .title = "No agent runs some checks that have a definition",
                       .cause = "Their nodes have neither an agent nor the metadata external-node",
@@ -228,7 +229,7 @@ class coordinator_state : public actor_state<check_coordinator_actor> {
           "cause: "
           "checks={}",
           unassigned_);
-    auto& all = process_metrics();
+    auto& all = *node_.metrics;
     all.gauge({"external_checks.checkers", {}}, "Agents that run external checks; 0 on followers.")
         .set(status.checkers_size());
     all.gauge({"external_checks.running", {}},

@@ -6,6 +6,8 @@
 #include <caf/actor_system.hpp>
 #include <caf/send.hpp>
 
+#include "actors/cluster_view/condition_kinds.hpp"
+#include "actors/gossip_member/condition_kinds.hpp"
 #include "actors/gossip_member/gossip_member_messages.hpp"
 #include "actors/gossip_member/serf/snapshot_file.hpp"
 #include "actors/runtime/actor_state.hpp"
@@ -34,9 +36,8 @@ gossip_member::~gossip_member() = default;
 
 namespace {
 
-void publish_observed(std::size_t nodes) {
-  process_metrics()
-      .gauge({"exclusion.observed", {}}, "Nodes that this agent would report if unresponsive.")
+void publish_observed(metrics_registry& metrics, std::size_t nodes) {
+  metrics.gauge({"exclusion.observed", {}}, "Nodes that this agent would report if unresponsive.")
       .set(static_cast<double>(nodes));
 }
 
@@ -107,7 +108,7 @@ gossip_member::behavior_type gossip_member::make_behavior() {
       [this](const router_actor& router) { router_ = router; },
       [this](const m::ExclusionSettings& wanted) {
         if (pool_->observer() && !wanted.enabled())
-          publish_observed(0);
+          publish_observed(*node_.metrics, 0);
         if (const auto set = pool_->set_exclusion(m::timing_in(wanted), now()); !set)
           log::error("agent: failed to apply exclude_unresponsive_nodes: {}", set.error().detail);
         carry_out();
@@ -285,7 +286,7 @@ void gossip_member::on_tick() {
   metrics_.update(*pool_, began);
   check_reachability();
   if (const auto& observer = pool_->observer())
-    publish_observed(observer->armed_subjects());
+    publish_observed(*node_.metrics, observer->armed_subjects());
   if (now() >= snapshot_due_)
     flush_snapshot();
   if (now() >= leave_due_) {
@@ -480,13 +481,13 @@ void gossip_member::check_reachability() {
     log_once_in_a_while("a probe of " + last_tcp_ping_.text() +
                         " succeeded over TCP but not over UDP; a firewall may block UDP");
   if (found.is_udp_blocked)
-    node_.conditions->raise({.kind = "gossip",
+    node_.conditions->raise({.kind = condition_kinds::gossip,
                              .subject = pool + " udp",
                              .title = "Gossip over UDP fails on {node}",
                              .cause = "Its probes in the " + pool + " pool get no UDP response"},
                             std::chrono::seconds{15});
   if (found.is_suspected)
-    node_.conditions->raise({.kind = "gossip",
+    node_.conditions->raise({.kind = condition_kinds::gossip,
                              .subject = pool,
                              .title = "Other members keep failing to reach {node}",
                              .cause = "It is suspected again and again in the " + pool + " pool",
@@ -498,7 +499,7 @@ void gossip_member::log_warnings() {
   if (const auto& conflict = output_.conflict; conflict && parts_->settings.network == "lan") {
     constexpr std::chrono::seconds beyond_retry_interval{40};
     const auto address = conflict->newcomer.text();
-    node_.conditions->raise({"node_conflict",
+    node_.conditions->raise({condition_kinds::node_conflict,
                              address,
                              "The agent at " + address + " has the node name or ID of the one at " +
                                  conflict->holder.text(),

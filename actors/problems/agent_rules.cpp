@@ -6,6 +6,7 @@
 
 #include <fmt/format.h>
 
+#include "actors/problems/condition_kinds.hpp"
 #include "messages/extensions/authz_rules.hpp"
 #include "messages/extensions/extension.hpp"
 #include "messages/mesh/service_spelling.hpp"
@@ -64,7 +65,8 @@ std::optional<condition> dead_upstream(const m::ProxyConfig& config,
   if (upstream.unknown() || (target == nullptr && upstream.problem().empty()) ||
       (is_implied && !authorizes_requests(config, upstream)))
     return std::nullopt;
-  condition found{"upstream", upstream.name(), "has no endpoint for", upstream.problem(), true};
+  condition found{condition_kinds::upstream, upstream.name(), "has no endpoint for",
+                  upstream.problem(), true};
   if (target == nullptr)
     return found;
   found.caused_by = {source_of(upstream, *target)};
@@ -114,7 +116,7 @@ std::vector<condition> certificate_conditions(std::vector<validity> certificates
     // A short-lived certificate is always near its end.
     const auto notice = std::min(certificate_warning, (until - from) / 4);
     if (left < notice)
-      return {{.kind = "certificate",
+      return {{.kind = condition_kinds::certificate,
                .title = std::string("The TLS certificate on {node} ") +
                         (left > 0s ? "expires soon" : "has expired"),
                .cause = "It is valid until " + utc_text(until),
@@ -125,7 +127,7 @@ std::vector<condition> certificate_conditions(std::vector<validity> certificates
 
 condition stale_proxy(const std::string& id, const std::string& service, std::string_view symptom,
                       std::string why) {
-  return {.kind = "proxy_stale",
+  return {.kind = condition_kinds::proxy_stale,
           .title = fmt::format("The proxy of {} on {{node}} {}", service, symptom),
           .cause = std::move(why),
           .argument = id,
@@ -140,7 +142,7 @@ std::vector<condition> proxy_conditions(const m::ProxyConfig& config, const std:
   if (const auto& leaf = config.leaf();
       leaf.valid_before() > 0 &&
       leaf.valid_before() - now.count() < (leaf.valid_before() - leaf.valid_after()) / 18)
-    found.push_back({.kind = "certificate",
+    found.push_back({.kind = condition_kinds::certificate,
                      .title = "The certificate of " + service + " on {node} has not been renewed",
                      .cause = "It is valid until " + utc_text(unix_time(leaf.valid_before())),
                      .is_critical = true,
@@ -176,7 +178,7 @@ std::optional<condition> xds_condition(const m::XdsStreamStatus& stream) {
   const auto& service = stream.service();
   if (!stream.rejections().empty()) {
     const auto& first = stream.rejections(0);
-    return condition{.kind = "proxy_rejected",
+    return condition{.kind = condition_kinds::proxy_rejected,
                      .title = "The proxy of " + service + " on {node} rejects its configuration",
                      .cause = fmt::format("{} {}: {}", first.type(), first.name(), first.message()),
                      .is_critical = true,

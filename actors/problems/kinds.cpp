@@ -5,6 +5,17 @@
 #include <fmt/chrono.h>
 #include <fmt/format.h>
 
+#include "actors/agent/condition_kinds.hpp"
+#include "actors/cluster/condition_kinds.hpp"
+#include "actors/cluster_view/condition_kinds.hpp"
+#include "actors/external_check/condition_kinds.hpp"
+#include "actors/gossip_member/condition_kinds.hpp"
+#include "actors/mesh/ca/condition_kinds.hpp"
+#include "actors/problems/condition_kinds.hpp"
+#include "actors/raft_peer/condition_kinds.hpp"
+#include "actors/rpc/condition_kinds.hpp"
+#include "actors/system/condition_kinds.hpp"
+#include "actors/telemetry/condition_kinds.hpp"
 #include "messages/catalog/timeline.hpp"
 #include "messages/text/ascii.hpp"
 #include "messages/text/utf8.hpp"
@@ -81,103 +92,41 @@ constexpr kind kinds[] = {
      "Run `troupe status` on it. It needs the servers' RPC port and node:write for its name."},
     {"agent_version", catalog, "It does not report its own problems",
      "Upgrade the agent, or switch it to troupe."},
-    {"slow_disk", agent, "Writes are slow whenever the quorum needs this server",
-     "Check the disk of its data directory. See "
-     "troubleshooting.md#writes-are-slow-or-the-leader-keeps-changing."},
-    {"cluster_conflict", agent, "Each has its own data, and a new agent may choose either",
-     "Run `troupe operator cluster accept` on a server of the one to keep. It first lists what the "
-     "other would lose. To keep both, see troubleshooting.md#two-clusters."},
-    {"cluster_refused", agent, "Their requests fail, and they serve only what they have cached",
-     "If the cluster that runs is the right one, check its ACLs and intentions, and run `troupe "
-     "operator cluster accept` on one of its servers. Only if the whole datacenter was rebuilt "
-     "by mistake, start the former servers, or restore a snapshot. See "
-     "troubleshooting.md#agents-refuse-rebuilt-servers."},
-    {"cluster_replaced", agent, "What only the former cluster held is not served",
-     "If the host was moved here, nothing is lost. If the servers were rebuilt, restore a snapshot "
-     "if you need their data. `troupe operator cluster accept` in{} ends this notice. See "
-     "troubleshooting.md#agents-refuse-rebuilt-servers."},
-    {"superseded", agent, "It serves only stale reads until it has joined that cluster",
-     "Start a majority of that cluster's servers, or stop all of them to keep this one. See "
-     "troubleshooting.md#two-clusters.",
-     10s},
-    {"diverged_servers", agent, "Each serves its own data at its API, and to new agents",
-     "Stop the one with an old or copied disk, and run `troupe data-dir recover -reset DIR`, which "
-     "keeps its data in damaged/. See troubleshooting.md#rolled-back-disks."},
-    {"rollback", agent, "Later writes are lost, including revocations",
-     "Repeat them, then run `troupe operator cluster accept` in{}."},
-    {"state_behind", agent, "It refuses their stale reads, so that nothing revoked returns",
-     "Restore the quorum, or run `troupe operator cluster forget` at each agent whose reads fail."},
-    {"incomplete_logs", agent, "They cannot elect a leader",
-     "Stop all servers, and run `troupe data-dir recover -force` on{}. See "
-     "recovery.md#quorum-loss.",
-     5s},
-    {"node_conflict", agent, "The newcomer's services and checks are not registered",
-     "Stop whichever is the copy; the one at{} joined later. A copy needs its own node_name and an "
-     "empty data directory.",
-     10s},
-    {"disk_full", agent,
-     "Without a quorum that has space, only deletes and health updates are written",
-     "Free or add space for its data directory. See troubleshooting.md#a-disk-is-full."},
-    {"external_checker", agent, "Without a checker, external checks have no current status",
-     "Set external_checks.enabled on all servers, and check this agent's token. See "
-     "services.md#when-external-checks-do-not-run."},
-    {"shedding", agent, "Clients get 429 or 503",
-     "Find the heaviest callers. See troubleshooting.md#requests-get-429-or-503."},
-    {"certificate", agent, "TLS connections fail after it expires",
-     "Renew it. See recovery.md#expired-certificates."},
-    {"enrollment", agent_log, "Those hosts do not start",
-     "Give them a token from `troupe secure token`, with -server for servers, also in their launch "
-     "template. See tls.md#refused-enrollments."},
-    {"join_token", agent_log, "New hosts cannot enroll with it once it has expired or is used up",
-     "Put a token from `troupe secure token` in its place, then run `troupe secure revoke` with "
-     "the old one. See tls.md#refused-enrollments."},
-    {"proxy_stale", agent, "Changes to intentions and endpoints do not reach it",
-     "Run `troupe troubleshoot proxy -proxy-id{}` on the node.", 5s},
-    {"proxy_rejected", agent, "It keeps its previous configuration, if it has one",
-     "Correct the setting that the message names. See proxies.md#a-rejected-configuration."},
-    {"upstream", agent, "Connections to it fail",
-     "Run `troupe troubleshoot proxy -proxy-id{}` on the node.", 5s},
-    {"service_lost", agent, "Lookups find nothing",
-     "Start and register it again. If it is gone for good, run `troupe services deregister -id{}` "
-     "on its node."},
-    {"registration", agent, "The catalog does not show its current state",
-     "Correct the definition, and register it again.", 2s},
-    {"dns", agent, "Applications on this node cannot resolve services",
-     "Fix the other problems first, then read the agent's log. See "
-     "troubleshooting.md#a-name-does-not-resolve."},
-    {"rpc", agent, "API requests and health updates fail on this node",
-     "Check its path to the RPC port of every server. See "
-     "troubleshooting.md#an-agent-cannot-reach-the-servers."},
-    {"task", agent_log, "Its results are outdated or missing",
-     "Fix what the cause names. The agent retries, and its log has more.", 5s},
-    {"reload", agent_log, "It keeps its former settings, and may fail to start again",
-     "Correct the file, then run `troupe reload` on the node. See agent.md#reload."},
-    {"gossip", agent, "Failures are detected late, or falsely",
-     "Allow UDP as well as TCP on the gossip port, in both directions, and check its "
-     "advertise_addr. See "
-     "troubleshooting.md#members-fail-or-flap."},
-    {"clock_skew", agent, "Tokens and certificates end at the wrong time there",
-     "Synchronize the clocks with NTP. If most nodes have this problem, start with the leader."},
-    {"disk_low", agent, "Writes and registrations fail once it is full",
-     "Free or add space for its data directory. See troubleshooting.md#a-disk-is-full."},
-    {"disk_write", agent_log, "Registrations fail, or are lost at a restart",
-     "Check the space, permissions and mount of the path that the cause names."},
-    {"file_descriptors", agent, "Connections and checks fail once all are in use",
-     "Raise the limit, or find who holds them. See troubleshooting.md#too-many-open-files."},
-    {"damaged_data", agent, "It may hold writes that the cluster lacks, or the disk may be failing",
-     "Read reason.txt under damaged/ in the data directory. That folder may hold the only copy of "
-     "some writes, so move it elsewhere, and delete it only once nothing is missing. See "
-     "troubleshooting.md#damaged-data."},
-    {"state_diverged", agent_log, "Reads may return wrong data",
-     "A server that a majority contradicts repairs itself. Otherwise see "
-     "troubleshooting.md#servers-hold-different-data."},
-    {"raft_snapshot", agent_log, "Its log keeps growing",
-     "Check the space and permissions of its data directory. See "
-     "troubleshooting.md#a-disk-is-full."},
-    {"raft_rejected", agent_log, "The two servers do not replicate",
-     "Stop the one with another cluster's data. See recovery.md#one-server-of-several.", 10s},
-    {"audit_log", agent_log, "Requests are served without a record",
-     "Check the disk and the path of that sink. See threat-model.md#lost-lines."},
+    condition_kinds::slow_disk,
+    condition_kinds::cluster_conflict,
+    condition_kinds::cluster_refused,
+    condition_kinds::cluster_replaced,
+    condition_kinds::superseded,
+    condition_kinds::diverged_servers,
+    condition_kinds::rollback,
+    condition_kinds::state_behind,
+    condition_kinds::incomplete_logs,
+    condition_kinds::node_conflict,
+    condition_kinds::disk_full,
+    condition_kinds::external_checker,
+    condition_kinds::shedding,
+    condition_kinds::certificate,
+    condition_kinds::enrollment,
+    condition_kinds::join_token,
+    condition_kinds::proxy_stale,
+    condition_kinds::proxy_rejected,
+    condition_kinds::upstream,
+    condition_kinds::service_lost,
+    condition_kinds::registration,
+    condition_kinds::dns,
+    condition_kinds::rpc,
+    condition_kinds::task,
+    condition_kinds::reload,
+    condition_kinds::gossip,
+    condition_kinds::clock_skew,
+    condition_kinds::disk_low,
+    condition_kinds::disk_write,
+    condition_kinds::file_descriptors,
+    condition_kinds::damaged_data,
+    condition_kinds::state_diverged,
+    condition_kinds::raft_snapshot,
+    condition_kinds::raft_rejected,
+    condition_kinds::audit_log,
     {"agent_unchecked", agent, "Problems may be missing from this list",
      "Read the agent's log, and fix its listed problems first."},
     {"unchecked", everyone, "Problems may be missing from this list",
@@ -185,11 +134,6 @@ constexpr kind kinds[] = {
     {"hidden", everyone, "Problems may be missing from this list",
      "Use a token with operator:read, peering:read, and read access to all nodes and services."},
 };
-
-static_assert(std::ranges::all_of(condition_kinds, [](std::string_view name) {
-  return std::ranges::any_of(
-      kinds, [name](const kind& each) { return each.name == name && each.is_of_agent(); });
-}));
 
 // Reports carry only the name, so that an agent cannot choose the command that an operator pastes.
 constexpr std::pair<std::string_view, std::string_view> remedies[] = {
@@ -272,6 +216,9 @@ constexpr std::pair<std::string_view, std::string_view> remedies[] = {
     {"tls",
      "Compare the TLS settings, CA and clock of this agent and the servers. See "
      "recovery.md#expired-certificates."},
+    {"watch_handler",
+     "Fix the handler. It is not retried, but runs at the next change; this warning ends when it "
+     "succeeds, or after an hour. See http-api.md#watches."},
 };
 
 std::string printable(std::string_view text) {

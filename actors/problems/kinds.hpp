@@ -10,6 +10,7 @@
 #include <vector>
 
 #include "actors/telemetry/conditions.hpp"
+#include "actors/telemetry/problem_kind.hpp"
 #include "messages/acl/permissions.hpp"
 #include "messages/problems/problems.pb.h"
 
@@ -30,25 +31,7 @@ inline constexpr std::string_view maintenance = "maintenance";
 
 inline constexpr std::size_t text_bytes_max = 400;
 
-enum class visibility : std::uint8_t {
-  everyone,
-  operators,  // operator:read
-  peering,    // peering:read
-  catalog,    // node:read and service:read for the names that it has
-  agent,      // the same, and agents report it of themselves
-  agent_log,  // also operator:read, because its cause may quote anything
-};
-
-struct kind {
-  std::string_view name;
-  visibility shown_to;
-  std::string_view impact;        // unless the problem has its own
-  std::string_view next_step;     // "{}" stands for the problem's arguments
-  std::chrono::seconds delay{0};  // shorter ones are part of normal operation
-  std::chrono::seconds grace{0};  // until then it is at most a warning: a restart looks alike
-
-  constexpr bool is_of_agent() const { return shown_to >= visibility::agent; }
-};
+using kind = problem_kind;
 
 std::span<const kind> all_kinds();
 // Null for an unknown name.

@@ -16,6 +16,7 @@
 #include "actors/problems/agent_reports.hpp"
 #include "actors/problems/announcer.hpp"
 #include "actors/problems/cluster_rules.hpp"
+#include "actors/problems/condition_kinds.hpp"
 #include "actors/problems/list_actor.hpp"
 #include "actors/problems/list_request.hpp"
 #include "actors/problems/problem_list.hpp"
@@ -24,6 +25,7 @@
 #include "actors/rpc/knowledge.hpp"
 #include "actors/runtime/actor_state.hpp"
 #include "actors/runtime/outside.hpp"
+#include "actors/telemetry/condition_kinds.hpp"
 #include "messages/failure_text.hpp"
 
 namespace troupe::actors::problems {
@@ -122,9 +124,9 @@ class monitor_state : public actor_state<problem_monitor_actor> {
   void compare_clocks(unix_time sent, unix_time leader) {
     const bool is_ahead = sent - leader > clock_skew_max;
     if (leader == 0s || (!is_ahead && leader - now().wall <= clock_skew_max))
-      return node_.conditions->clear("clock_skew");
+      return node_.conditions->clear(condition_kinds::clock_skew);
     node_.conditions->raise(
-        {.kind = "clock_skew",
+        {.kind = condition_kinds::clock_skew,
          .title = fmt::format(
              "The clock of {{node}} is {} min {} the leader's",
              std::chrono::round<std::chrono::minutes>(std::chrono::abs(sent - leader)).count(),
@@ -137,7 +139,7 @@ class monitor_state : public actor_state<problem_monitor_actor> {
     std::vector<condition> idle;
     if (!response && response.error().reason == m::error_reason::servers_not_upgraded) {
       for (const auto& each : settings_.server_features())
-        idle.push_back({.kind = "task",
+        idle.push_back({.kind = condition_kinds::task,
                         .subject = each,
                         .title = each + " has no effect on {node}",
                         .cause = "The servers run Consul",

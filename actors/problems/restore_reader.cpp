@@ -1,5 +1,6 @@
 #include "actors/problems/restore_reader.hpp"
 
+#include "actors/cluster/condition_kinds.hpp"
 #include "messages/cluster/restore.pb.h"
 #include "storage/acl/tables.hpp"
 #include "storage/cluster/history_rows.hpp"
@@ -46,7 +47,7 @@ std::vector<condition> restore_conditions(const storage::environment& state, m::
   const std::chrono::milliseconds restored_at(storage::read_history_facts(*txn).claim);
   if (now - restored_at >= restore_notice || !has_tokens_or_intentions(*txn))
     return {};
-  return {{.kind = "rollback",
+  return {{.kind = condition_kinds::rollback,
            .subject = "restore",
            .title = "Datacenter " + datacenter + " was restored from a snapshot",
            .cause = "Tokens and intentions that were revoked after the snapshot are valid again",

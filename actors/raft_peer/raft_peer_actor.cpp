@@ -12,6 +12,7 @@
 #include <caf/typed_event_based_actor.hpp>
 
 #include "actors/raft_peer/catch_up_log.hpp"
+#include "actors/raft_peer/condition_kinds.hpp"
 #include "actors/raft_peer/space_core.hpp"
 #include "actors/runtime/fatal.hpp"
 #include "actors/runtime/outside.hpp"
@@ -438,7 +439,7 @@ void raft_peer_state::measure_commits(messages::log_index from, messages::log_in
 
 void raft_peer_state::raise_slow_disk(nanoseconds wait) {
   node_.conditions->raise(
-      {.kind = "slow_disk",
+      {.kind = condition_kinds::slow_disk,
        .title = "The disk of server {node} is slow",
        .cause = wait > std::chrono::seconds{1} ? "A write has taken more than 1 s"
                                                : "Writes take more than 250 ms"},

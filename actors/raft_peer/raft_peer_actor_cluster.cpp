@@ -8,6 +8,7 @@
 #include <caf/typed_event_based_actor.hpp>
 
 #include "actors/cluster_view/seen_state.hpp"
+#include "actors/raft_peer/condition_kinds.hpp"
 #include "actors/raft_peer/raft_peer_actor.hpp"
 #include "actors/raft_peer/write_admission.hpp"
 #include "actors/runtime/errors.hpp"
@@ -64,7 +65,7 @@ void raft_peer_state::reject(const m::RaftMessage& message, const std::string& w
   constexpr std::size_t senders_max = 64;
   rejected_messages_->add();
   node_.conditions->raise(
-      {.kind = "raft_rejected",
+      {.kind = condition_kinds::raft_rejected,
        .title = "Server {node} rejects Raft messages",
        .cause = "From server " + message.from() + ": " + why,
        .caused_by = {problem_id("cluster_conflict",

@@ -6,6 +6,7 @@
 #include <caf/actor_cast.hpp>
 #include <caf/send.hpp>
 
+#include "actors/raft_peer/condition_kinds.hpp"
 #include "actors/runtime/envelope.hpp"
 #include "actors/runtime/errors.hpp"
 #include "actors/runtime/fatal.hpp"
@@ -291,7 +292,7 @@ void state_machine_state::take_snapshot(const m::TakeSnapshot& request, snapshot
             --jobs_;
             snapshot_index_ = std::max(snapshot_index_, applied);
             snapshot_time_->add(self_->now() - began);
-            node_.conditions->clear("raft_snapshot");
+            node_.conditions->clear(condition_kinds::raft_snapshot);
             if (space_)
               space_->on_snapshot({taken.index()});
             if (promise.pending())
@@ -309,7 +310,7 @@ void state_machine_state::take_snapshot(const m::TakeSnapshot& request, snapshot
 // The log keeps all that the snapshot would have covered, so a later attempt is soon enough.
 void state_machine_state::on_snapshot_failed(const caf::error& why) {
   snapshots_failed_->add();
-  node_.conditions->raise({.kind = "raft_snapshot",
+  node_.conditions->raise({.kind = condition_kinds::raft_snapshot,
                            .title = "Server {node} cannot write Raft snapshots",
                            .cause = text_of(why)},
                           until_cleared);

@@ -1,5 +1,6 @@
 #include "actors/system/failed_sync.hpp"
 
+#include "actors/system/condition_kinds.hpp"
 #include "actors/telemetry/conditions.hpp"
 
 namespace troupe::actors {
@@ -8,9 +9,9 @@ messages::result<void> report_write(const std::filesystem::path& file,
                                     messages::result<void> outcome) {
   const auto folder = file.parent_path().filename().string();
   if (outcome)
-    process_conditions().clear("disk_write", folder);
+    process_conditions().clear(condition_kinds::disk_write, folder);
   else if (outcome.error().code == messages::errc::io)
-    process_conditions().raise({.kind = "disk_write",
+    process_conditions().raise({.kind = condition_kinds::disk_write,
                                 .subject = folder,
                                 .title = "The agent on {node} cannot write to its data directory",
                                 .cause = outcome.error().detail},

@@ -33,7 +33,7 @@ void condition_table::raise(condition raised, std::chrono::milliseconds lifetime
   entry = {{std::move(raised)}, elapsed_clock::now() + lifetime};
 }
 
-void condition_table::clear(condition_kind kind, const std::string& subject) {
+void condition_table::clear(const problem_kind& kind, const std::string& subject) {
   const std::lock_guard lock(mutex_);
   raised_[kind.name].erase(subject);
 }

@@ -2,9 +2,7 @@
 // it has outlasted its kind's delay. Thread-safe.
 #pragma once
 
-#include <algorithm>
 #include <chrono>
-#include <cstdlib>
 #include <list>
 #include <map>
 #include <memory>
@@ -14,59 +12,12 @@
 #include <vector>
 
 #include "actors/runtime/elapsed_clock.hpp"
+#include "actors/telemetry/problem_kind.hpp"
 
 namespace troupe::actors {
 
-// Each has a row in actors/problems/kinds.cpp.
-inline constexpr std::string_view condition_kinds[] = {
-    "audit_log",
-    "certificate",
-    "clock_skew",
-    "cluster_conflict",
-    "cluster_refused",
-    "cluster_replaced",
-    "damaged_data",
-    "disk_full",
-    "disk_low",
-    "disk_write",
-    "diverged_servers",
-    "dns",
-    "enrollment",
-    "external_checker",
-    "file_descriptors",
-    "gossip",
-    "incomplete_logs",
-    "join_token",
-    "node_conflict",
-    "proxy_rejected",
-    "proxy_stale",
-    "raft_rejected",
-    "raft_snapshot",
-    "registration",
-    "reload",
-    "rollback",
-    "rpc",
-    "service_lost",
-    "shedding",
-    "slow_disk",
-    "state_behind",
-    "state_diverged",
-    "superseded",
-    "task",
-    "upstream",
-};
-
-// Any other name does not compile.
-struct condition_kind {
-  consteval condition_kind(const char* literal) : name(literal) {
-    if (std::ranges::count(condition_kinds, name) == 0)
-      std::abort();
-  }
-  std::string_view name;
-};
-
 struct condition {
-  condition_kind kind;
+  problem_kind kind;
   std::string subject = {};
   std::string title;  // "{node}" stands for this agent's name
   std::string cause = {};
@@ -93,7 +44,7 @@ class condition_table {
   // For an event. It ends unless it is raised again, with the same kind and subject, within
   // `lifetime`.
   void raise(condition raised, std::chrono::milliseconds lifetime);
-  void clear(condition_kind kind, const std::string& subject = {});
+  void clear(const problem_kind& kind, const std::string& subject = {});
   // For a state. They end when the result is replaced or destroyed, or after `lifetime`.
   [[nodiscard]] held_conditions hold(std::vector<condition> held,
                                      std::chrono::milliseconds lifetime = until_cleared);

@@ -1,5 +1,6 @@
 #include "actors/telemetry/failure_streak.hpp"
 
+#include "actors/telemetry/condition_kinds.hpp"
 #include "actors/telemetry/conditions.hpp"
 #include "messages/failure_text.hpp"
 
@@ -13,7 +14,7 @@ void failure_streak::on_failure(std::string_view task, const messages::failure& 
     return condition_.reset();
   auto causes = server_outages();
   causes.push_back(problem_id("rpc"));
-  condition_ = table_->hold({{.kind = "task",
+  condition_ = table_->hold({{.kind = condition_kinds::task,
                               .subject = std::string(task),
                               .title = std::string(task) + " keeps failing on {node}",
                               .cause = messages::text_of(why),

@@ -4,6 +4,7 @@
 #include <string>
 #include <vector>
 
+#include "actors/telemetry/condition_kinds.hpp"
 #include "actors/telemetry/conditions.hpp"
 #include "actors/telemetry/log_limit.hpp"
 #include "actors/telemetry/metrics.hpp"
@@ -30,7 +31,7 @@ void raise_if_at_capacity(std::string_view limit) {
   static log_limit once_a_second;
   if (std::ranges::count(capacity_limits, limit) > 0 && once_a_second.may_tell())
     process_conditions().raise(
-        {.kind = "shedding",
+        {.kind = condition_kinds::shedding,
          .subject = std::string(limit),
          .title = "The agent on {node} has reached the limit " + std::string(limit),
          .remedy = "limit"},

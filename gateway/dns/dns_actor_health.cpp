@@ -1,5 +1,6 @@
 #include "gateway/dns/dns_actor_health.hpp"
 
+#include "actors/agent/condition_kinds.hpp"
 #include "actors/rpc/knowledge.hpp"
 #include "actors/telemetry/outcome_tracker.hpp"
 #include "messages/failure_text.hpp"
@@ -33,7 +34,7 @@ void dns_health::on_rows(const asked_name& asked, bool is_empty, time_point now)
 void dns_health::on_hidden(time_point now) {
   lookup_outcomes().on_failure(
       hidden_results,
-      {.kind = "dns",
+      {.kind = actors::condition_kinds::dns,
        .subject = "permissions",
        .title = "DNS on {node} finds no service",
        .cause = "Its token may not read the services that are looked up, or their nodes",
@@ -47,7 +48,7 @@ void dns_health::on_failure(const asked_name& asked, const messages::failure& wh
     refused_token_ = settings.token();
   if (actors::is_conclusive(why))
     return;
-  actors::condition failing{.kind = "dns",
+  actors::condition failing{.kind = actors::condition_kinds::dns,
                             .title = "All DNS lookups on {node} fail",
                             .cause = messages::text_of(why),
                             .is_critical = true,
@@ -75,14 +76,14 @@ void dns_health::review_token(const actors::access_rules& access, const dns_sett
   };
   std::vector<actors::condition> found;
   if (!who && refused_token_ == context.token())
-    found.push_back({.kind = "dns",
+    found.push_back({.kind = actors::condition_kinds::dns,
                      .subject = "token",
                      .title = "All DNS lookups on {node} fail",
                      .cause = "Its token has been deleted, has expired, or never existed",
                      .is_critical = true,
                      .remedy = "dns_token"});
   else if (who && !(reads_any(actors::resource::service) && reads_any(actors::resource::node)))
-    found.push_back({.kind = "dns",
+    found.push_back({.kind = actors::condition_kinds::dns,
                      .subject = "permissions",
                      .title = "DNS on {node} finds no service",
                      .cause = context.token().empty() ? "It has no token"

@@ -17,7 +17,7 @@ ORDER = ["messages", "storage", "actors", "gateway", "deploy"]
 # Concerns of actors/ that every other may include.
 SHARED_ACTORS = {"runtime", "system", "authorization", "cluster_view", "net", "telemetry", "rpc", "blocking_query", "replication"}
 # All that a feature shows to others.
-PUBLIC = ("/interface.hpp", "/requests.hpp")
+PUBLIC = ("/interface.hpp", "/requests.hpp", "/condition_kinds.hpp")
 FILE_LINES_MAX = 900
 
 BANNED = [
@@ -76,7 +76,7 @@ def include_faults(name, text):
         elif top in ("actors", "gateway") and into == "actors" and "/assembly/" not in name:
             own, theirs = feature_of(name), feature_of(path)
             if theirs != own and theirs not in SHARED_ACTORS and not path.endswith(PUBLIC) and (own, theirs) not in AGREED:
-                yield f"{name}: {line}: of another feature only interface.hpp and requests.hpp are public"
+                yield f"{name}: {line}: of another feature only interface.hpp, requests.hpp and condition_kinds.hpp are public"
     if "<caf/" in text and "<boost/beast" in text:
         yield f"{name}: CAF and Beast in one file take half a minute to compile"
     if re.search(r"_core\.(hpp|cpp)$", name) and re.search(r"<(caf|boost|spdlog|thread|mutex)", text):

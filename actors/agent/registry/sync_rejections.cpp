@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "actors/agent/condition_kinds.hpp"
 #include "messages/catalog/check_ids.hpp"
 #include "messages/error_reason.hpp"
 
@@ -80,7 +81,7 @@ std::vector<condition> sync_rejections::conditions(const local_state& state) con
         : what == sync_item::removed_check ? state.removed_checks().at(id).service_id
                                            : id);
     auto& added =
-        found.emplace_back(condition{.kind = "registration",
+        found.emplace_back(condition{.kind = condition_kinds::registration,
                                      .title = "The catalog rejects updates of the node {node}",
                                      .cause = rejected.why.detail});
     if (rejected.why.code == m::errc::forbidden)

@@ -11,6 +11,7 @@
 #include "actors/cluster/autopilot/autopilot_core.hpp"
 #include "actors/cluster/autopilot/server_members.hpp"
 #include "actors/cluster/autopilot/state_check_core.hpp"
+#include "actors/cluster/condition_kinds.hpp"
 #include "actors/cluster/requests.hpp"
 #include "actors/cluster/upgrade/upgrade_survey.hpp"
 #include "actors/rpc/writes.hpp"
@@ -191,7 +192,7 @@ class autopilot_state : public actor_state<autopilot_actor> {
     for (auto& one : facts.servers) {
       one.has_diverged = checks_->has_diverged(one);
       if (const auto& node = one.server.node(); one.has_diverged)
-        node_.conditions->raise({.kind = "state_diverged",
+        node_.conditions->raise({.kind = condition_kinds::state_diverged,
                                  .subject = node,
                                  .title = "The state of server " + node + " differs from another's",
                                  .is_critical = true},
@@ -394,7 +395,6 @@ class autopilot_state : public actor_state<autopilot_actor> {
   counter_metric* comparisons_ = nullptr;
   counter_metric* divergences_ = nullptr;
   m::AutopilotConfiguration rules_;
-
   std::shared_ptr<round> round_;  // under way
   std::optional<m::AutopilotState> state_;
   gauge_metric* healthy_ = nullptr;

@@ -8,10 +8,12 @@
 
 #include "actors/authorization/authorize.hpp"
 #include "actors/authorization/own_request.hpp"
+#include "actors/cluster/condition_kinds.hpp"
 #include "actors/cluster/monitor/discard.hpp"
 #include "actors/cluster/monitor/server_survey.hpp"
 #include "actors/cluster_view/leadership.hpp"
 #include "actors/cluster_view/seen_state.hpp"
+#include "actors/rpc/condition_kinds.hpp"
 #include "actors/rpc/consul/exchange.hpp"
 #include "actors/runtime/actor_state.hpp"
 #include "actors/runtime/errors.hpp"
@@ -63,7 +65,6 @@ class cluster_monitor_state : public actor_state<cluster_monitor_actor> {
         [this](const m::MemberEvent& event) { on_members(event); },
         [this](const m::ForgetCluster& request) { return on_forget(request); },
         [this](const m::DiscardCluster& request) { return on_discard(request); },
-
     };
   }
 
@@ -85,7 +86,7 @@ class cluster_monitor_state : public actor_state<cluster_monitor_actor> {
       probe_servers();
       update_abstention();
       if (node_.leads->leader_known())
-        node_.conditions->clear("state_behind", {});
+        node_.conditions->clear(condition_kinds::state_behind, {});
     }
     for (const auto& [datacenter, core] : seen_.cores()) {
       if (is_own_cluster(datacenter))
@@ -136,12 +137,13 @@ class cluster_monitor_state : public actor_state<cluster_monitor_actor> {
     if (const auto other = core.refused(now());
         other && other->cluster == consul::consul_cluster_id)
       node_.conditions->raise(
-          {"cluster_refused", datacenter, "This agent refuses the Consul servers of " + datacenter,
+          {condition_kinds::cluster_refused, datacenter,
+           "This agent refuses the Consul servers of " + datacenter,
            "They may lack writes of the troupe cluster " + followed, true, "consul_refused"},
           3 * monitor_tick);
     else if (other)
       node_.conditions->raise(
-          {"cluster_refused", datacenter,
+          {condition_kinds::cluster_refused, datacenter,
            fmt::format("Agents refuse cluster {} of {}", m::history_text(*other), datacenter),
            fmt::format("The agent on {} follows {}, which is down. {}", node_.name, followed,
                        core.refusal_cause(*other)),
@@ -149,13 +151,13 @@ class cluster_monitor_state : public actor_state<cluster_monitor_actor> {
           3 * monitor_tick);
     if (now() - core.rolled_back_at() < notice_lifetime)
       node_.conditions->raise(
-          {"rollback", datacenter,
+          {condition_kinds::rollback, datacenter,
            fmt::format("The servers of {} have gone back to an earlier state", datacenter),
            "Agents have refetched their data and registered again", false},
           3 * monitor_tick);
     if (const auto& replaced = core.replaced(); replaced && now() - replaced->at < notice_lifetime)
       node_.conditions->raise(
-          {"cluster_replaced", datacenter,
+          {condition_kinds::cluster_replaced, datacenter,
            fmt::format("The agent on {{node}} follows another cluster of {}", datacenter),
            fmt::format("It follows {}, since it no longer reaches {}", followed,
                        m::history_text(replaced->former)),
@@ -255,7 +257,7 @@ class cluster_monitor_state : public actor_state<cluster_monitor_actor> {
     node_.leads->set_abstains(is_searching_ || recovery);
     if (recovery)
       node_.conditions->raise(
-          {"superseded", m::history_text(*recovery), "Server {node} does not vote",
+          {condition_kinds::superseded, m::history_text(*recovery), "Server {node} does not vote",
            fmt::format("Cluster {} is a later recovery of its own, but has no leader",
                        m::history_text(*recovery)),
            true},
@@ -319,7 +321,7 @@ class cluster_monitor_state : public actor_state<cluster_monitor_actor> {
     // One survey may span an election.
     if (const auto* other = next_.diverged(); other != nullptr && latest_.diverged() != nullptr)
       node_.conditions->raise(
-          {"diverged_servers",
+          {condition_kinds::diverged_servers,
            {},
            fmt::format("The servers {} and {} have different logs", node_.name, other->node),
            fmt::format("They have reached index {} and {}", next_.own.report().log.index,

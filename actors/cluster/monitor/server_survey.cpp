@@ -9,6 +9,7 @@
 #include <fmt/chrono.h>
 #include <fmt/format.h>
 
+#include "actors/cluster/condition_kinds.hpp"
 #include "actors/cluster_view/seen_state.hpp"
 #include "messages/cluster/link.pb.h"
 #include "messages/text/byte_size.hpp"
@@ -61,7 +62,7 @@ std::optional<condition> disk_condition(const server_survey& survey) {
   const bool is_critical = is_full(status);
   if (!is_critical && !is_outgrown(survey))
     return std::nullopt;
-  condition full{.kind = "disk_full",
+  condition full{.kind = condition_kinds::disk_full,
                  .subject = node,
                  .title = "The disk of server " + node +
                           (is_critical ? " is full" : " will soon be too small"),
@@ -136,7 +137,7 @@ condition conflict_with(const surveyed_list& ours, const surveyed_list& servers)
   const auto live =
       std::ranges::find_if(servers, [](const auto* one) { return one->report().is_live(); });
   const bool is_live = live != servers.end();
-  condition found{"cluster_conflict", theirs,
+  condition found{condition_kinds::cluster_conflict, theirs,
                   fmt::format("Cluster {} shares the gossip pool with this one, {}", theirs,
                               messages::history_text(own.history())),
                   fmt::format("It has {} leader. Its servers: {}", is_live ? "a" : "no",
@@ -178,7 +179,7 @@ std::optional<condition> incomplete_logs(const server_survey& survey) {
     return std::tuple(one->status.last_log_term(), one->status.last_log_index(), one->node);
   });
   return condition{
-      "incomplete_logs", best->node,
+      condition_kinds::incomplete_logs, best->node,
       fmt::format("{} of {} voters may lack acknowledged writes, and do not vote", refilling,
                   configured_voters(survey)),
       fmt::format("Of the {} that respond, {} has the longest log", voters.size(), best->node),

@@ -7,6 +7,7 @@
 #include "actors/runtime/actor_state.hpp"
 #include "actors/runtime/errors.hpp"
 #include "actors/system/nameless_file.hpp"
+#include "actors/telemetry/condition_kinds.hpp"
 #include "actors/telemetry/conditions.hpp"
 #include "actors/telemetry/log.hpp"
 #include "actors/telemetry/metrics.hpp"
@@ -72,7 +73,7 @@ class snapshot_schedule_state : public actor_state<background_actor> {
       case schedule_event::saved:
         node_.facts->last_snapshot_failure = 0;
         publish();
-        node_.conditions->clear("task", "retention");  // it is tried next
+        node_.conditions->clear(condition_kinds::task, "retention");  // it is tried next
         return log::info("snapshots: saved and verified {}", text);
       case schedule_event::save_failed:
         failed_->add();
@@ -80,7 +81,7 @@ class snapshot_schedule_state : public actor_state<background_actor> {
         return log::error("snapshots: scheduled snapshot failed: {}", text);
       case schedule_event::retention_failed:
         retention_failed_->add();
-        node_.conditions->raise({.kind = "task",
+        node_.conditions->raise({.kind = condition_kinds::task,
                                  .subject = "retention",
                                  .title = "Server {node} cannot delete old backups",
                                  .cause = std::string(text)},

@@ -6,6 +6,7 @@
 
 #include <fmt/format.h>
 
+#include "actors/mesh/ca/condition_kinds.hpp"
 #include "messages/ca/join_token.hpp"
 #include "messages/ca/parts.hpp"
 #include "messages/go_compat/go_quote.hpp"
@@ -37,7 +38,7 @@ condition refused_enrollment(const messages::EnrollRequest& request, std::string
   const auto who = request.request().empty()
                        ? "`troupe secure join`"
                        : messages::go_quote(messages::utf8_front(request.node(), name_bytes_max));
-  condition refused{.kind = "enrollment",
+  condition refused{.kind = condition_kinds::enrollment,
                     .subject = "join-token",
                     .title = "Server {node} refuses to enroll hosts",
                     .cause = fmt::format("The latest was {}: {}", who,
@@ -79,7 +80,7 @@ std::optional<condition> join_token_condition(std::string_view id,
                                             : "is nearly used up";
   const auto end_s = uses.ends_ns() / messages::certificates::ns_a_second;
   return condition{
-      .kind = "join_token",
+      .kind = condition_kinds::join_token,
       .subject = name,
       .title = fmt::format("Join token {} {}", name, state),
       .cause = fmt::format("It is valid until {}, and has had {} of {} uses",

@@ -8,6 +8,7 @@
 #include "actors/rpc/rate_limit.hpp"
 #include "actors/runtime/outside.hpp"
 #include "actors/runtime/side_threads.hpp"
+#include "actors/telemetry/condition_kinds.hpp"
 #include "actors/telemetry/conditions.hpp"
 #include "actors/telemetry/log.hpp"
 #include "actors/telemetry/log_limit.hpp"
@@ -75,7 +76,7 @@ messages::failure shed_failure(request_class kind, shed_cause cause) {
 void report_shed(shed_cause cause) {
   shed_requests().add();
   if (static log_limit once_a_second; once_a_second.may_tell())
-    process_conditions().raise({.kind = "shedding",
+    process_conditions().raise({.kind = condition_kinds::shedding,
                                 .title = "The agent on {node} sheds requests",
                                 .cause = std::string(report_of(cause).text)},
                                std::chrono::seconds{10});

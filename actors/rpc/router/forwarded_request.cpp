@@ -3,6 +3,7 @@
 #include <caf/sec.hpp>
 
 #include "actors/cluster_view/seen_state.hpp"
+#include "actors/rpc/condition_kinds.hpp"
 #include "actors/rpc/query_ticket.hpp"
 #include "actors/rpc/router/router_actor.hpp"
 #include "actors/rpc/router/server_fault.hpp"
@@ -262,7 +263,7 @@ void forwarded_request::end(const messages::failure& why) {
   // Other datacenters have their own problem kind, and a caller may misspell one.
   if (!ended_ && is_unanswered(why.code) && !router_.asks_other_datacenter(request_))
     rpc_outcomes().on_failure(request_.type().name(),
-                              {.kind = "rpc",
+                              {.kind = condition_kinds::rpc,
                                .title = "Requests from {node} to the servers keep failing",
                                .cause = m::text_of(why),
                                .caused_by = server_outages()},

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "actors/cluster_view/seen_state.hpp"
+#include "actors/rpc/condition_kinds.hpp"
 #include "actors/rpc/request_limits.hpp"
 #include "actors/rpc/router/router_actor.hpp"
 #include "actors/runtime/errors.hpp"
@@ -21,13 +22,13 @@ bool reads_state(const request_type& type) {
   return type.is.by <= answerer::state_reader;
 }
 
-m::failure state_behind_failure() {
-  node_.conditions->raise({"state_behind",
-                           {},
-                           "A server without a leader lacks a write that agents have seen",
-                           {},
-                           false},
-                          std::chrono::seconds{10});
+m::failure state_behind_failure(condition_table& conditions) {
+  conditions.raise({condition_kinds::state_behind,
+                    {},
+                    "A server without a leader lacks a write that agents have seen",
+                    {},
+                    false},
+                   std::chrono::seconds{10});
   return {m::errc::no_leader,
           "No cluster leader: the remaining servers lack a write that this agent has "
           "seen, which may have revoked access; restore the quorum, or accept their "
@@ -130,7 +131,7 @@ bool router_state::choose(routed_request& request) {
     case route::incomplete:
       return refuse({m::errc::no_leader, "No cluster leader", m::error_reason::state_incomplete});
     case route::behind:
-      return refuse(state_behind_failure());
+      return refuse(state_behind_failure(*node_.conditions));
     case route::forward:
       if (auto encodable = type.check_encodable(message); !encodable)
         return refuse(encodable.error());
@@ -226,7 +227,7 @@ bool router_state::dispatch(routed_request& request) {
 
 router_state::suspended router_state::suspend(routed_request& request, stage resumes_at) {
   request.resumes_at = resumes_at;
-  const auto deadline = now() + request.type->timeout(request.message());
+  const auto deadline = now() + request.type->timeout(request.message(), hold_timeout());
   return std::make_shared<suspended_request>(
       suspended_request{std::move(request), make_response_promise(), deadline});
 }

@@ -4,7 +4,9 @@
 
 #include <fmt/core.h>
 
+#include "actors/cluster_view/condition_kinds.hpp"
 #include "actors/cluster_view/seen_state.hpp"
+#include "actors/rpc/condition_kinds.hpp"
 #include "actors/telemetry/conditions.hpp"
 #include "messages/cluster/monitor.pb.h"
 #include "messages/command.pb.h"
@@ -77,7 +79,7 @@ m::result<void> check_history(const leadership& server, const std::string& datac
     // Those agents may have no token with which to report it.
     if (granted == history::access::register_services && server.leader_known())
       process_conditions().raise(
-          {"cluster_refused", datacenter,
+          {condition_kinds::cluster_refused, datacenter,
            fmt::format("Agents refuse cluster {} of {}", own, datacenter),
            fmt::format("They follow cluster {}, which is down", theirs), true},
           refusal_lifetime);
@@ -135,9 +137,9 @@ m::failure node_conflict_failure(const std::string& holder) {
 void report_node_conflict(const std::string& node, const std::string& address,
                           const std::string& holder) {
   if (holder.empty())
-    return process_conditions().clear("node_conflict", address);
+    return process_conditions().clear(condition_kinds::node_conflict, address);
   process_conditions().raise(
-      {"node_conflict",
+      {condition_kinds::node_conflict,
        address,
        fmt::format("The agent {} at {} has the node name or ID of the one at {}", m::go_quote(node),
                    address, holder),

@@ -6,6 +6,7 @@
 #include <utility>
 #include <vector>
 
+#include "actors/agent/condition_kinds.hpp"
 #include "actors/runtime/line_writer.hpp"
 #include "actors/runtime/outside.hpp"
 #include "actors/telemetry/conditions.hpp"
@@ -53,7 +54,7 @@ class audit_file {
       return;
     actors::log::error("agent.audit: sink {} is losing lines ({} so far): {}", name_, total, why);
     actors::process_conditions().raise(
-        {.kind = "audit_log",
+        {.kind = actors::condition_kinds::audit_log,
          .subject = name_,
          .title = "The audit log " + name_ + " on {node} loses lines",
          .cause = std::string(why),

@@ -7,6 +7,8 @@
 #include <sys/resource.h>
 #include <sys/statvfs.h>
 
+#include "actors/agent/condition_kinds.hpp"
+
 namespace troupe::agent {
 
 namespace {
@@ -42,18 +44,19 @@ std::vector<actors::condition> host_conditions(const std::string& node,
   std::vector<actors::condition> found;
   if (rlimit files{};
       ::getrlimit(RLIMIT_NOFILE, &files) == 0 && uses_most_descriptors(files.rlim_cur))
-    found.push_back({.kind = "file_descriptors",
+    found.push_back({.kind = actors::condition_kinds::file_descriptors,
                      .title = "The agent on {node} is running out of file descriptors",
                      .cause = fmt::format("More than 80% of {} are in use", files.rlim_cur)});
   if (data_dir.empty())
     return found;
   if (auto shortage = disk_shortage(data_dir); !shortage.empty())
-    found.push_back({.kind = "disk_low",
+    found.push_back({.kind = actors::condition_kinds::disk_low,
                      .title = "The disk of {node} is nearly full",
                      .cause = std::move(shortage),
                      .caused_by = {actors::problem_id("disk_full", node)}});
   if (std::error_code error; !std::filesystem::is_empty(damaged, error) && !error)
-    found.push_back({.kind = "damaged_data", .title = "Server {node} has set data aside"});
+    found.push_back({.kind = actors::condition_kinds::damaged_data,
+                     .title = "Server {node} has set data aside"});
   return found;
 }
 

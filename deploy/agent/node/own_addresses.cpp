@@ -6,6 +6,7 @@
 #include <fmt/core.h>
 #include <sys/socket.h>
 
+#include "actors/gossip_member/condition_kinds.hpp"
 #include "actors/mesh/mesh_proxy/native_address.hpp"
 #include "actors/telemetry/log.hpp"
 #include "deploy/agent/config/address_template/local_network.hpp"
@@ -89,7 +90,7 @@ std::vector<actors::condition> address_watch::conditions() const {
   for (const auto& [address, use] : addresses_) {
     if (!may_be_local_address(address))
       found.push_back(
-          {.kind = "gossip",
+          {.kind = actors::condition_kinds::gossip,
            .subject = address,
            .title = "The address " + address + " of {node} is no longer on an interface",
            .cause = fmt::format("The agent has used it as {} since its start, so other agents and "

@@ -6,6 +6,7 @@
 
 #include <fmt/format.h>
 
+#include "actors/agent/condition_kinds.hpp"
 #include "actors/authorization/authorize.hpp"
 #include "actors/authorization/own_request.hpp"
 #include "actors/runtime/actor_state.hpp"
@@ -123,7 +124,7 @@ class node_keeper : public actors::actor_state<actors::node_actor> {
 
   caf::error refused(const std::string& why) const {
     actors::log::error("agent: failed to reload the configuration: {}", why);
-    node_.conditions->raise({.kind = "reload",
+    node_.conditions->raise({.kind = actors::condition_kinds::reload,
                              .title = "The agent on {node} failed to reload its configuration",
                              .cause = why},
                             actors::until_cleared);
@@ -132,7 +133,7 @@ class node_keeper : public actors::actor_state<actors::node_actor> {
   }
 
   m::Reloaded adopt(const agent_config& wanted) {
-    node_.conditions->clear("reload");
+    node_.conditions->clear(actors::condition_kinds::reload);
     m::Reloaded outcome;
     const auto& earlier = (latest_ ? *latest_ : settings_.config).warnings;
     const std::set known(earlier.begin(), earlier.end());

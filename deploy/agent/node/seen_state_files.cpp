@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "actors/cluster_view/leadership.hpp"
+#include "actors/rpc/condition_kinds.hpp"
 #include "actors/runtime/outside.hpp"
 #include "actors/system/failed_sync.hpp"
 #include "actors/telemetry/conditions.hpp"
@@ -163,7 +164,7 @@ void seen_state_files::save_marker(const actors::leadership& server) {
     has_marker_ = static_cast<bool>(error);
   } else if (has_marker_ && !server.leader_known()) {
     actors::process_conditions().raise(
-        {.kind = "state_behind",
+        {.kind = actors::condition_kinds::state_behind,
          .subject = "restart",
          .title = "A restarted server has seen a newer state than its own",
          .remedy = "seen_state_marker"},

@@ -2,7 +2,9 @@
 
 #include <gtest/gtest.h>
 
+#include "actors/rpc/condition_kinds.hpp"
 #include "actors/rpc/follower.hpp"
+#include "actors/telemetry/condition_kinds.hpp"
 #include "actors/telemetry/outcome_tracker.hpp"
 
 namespace troupe::actors::condition_cases {
@@ -16,10 +18,11 @@ bool is_raised(const std::string& cause) {
 }
 
 TEST(conditions, end_when_cleared_released_or_expired) {
-  const condition sample{.kind = "task", .subject = "sample", .title = "t", .cause = "sample"};
+  const condition sample{
+      .kind = condition_kinds::task, .subject = "sample", .title = "t", .cause = "sample"};
   process_conditions().raise(sample, until_cleared);
   EXPECT_TRUE(is_raised("sample"));
-  process_conditions().clear("task", "sample");
+  process_conditions().clear(condition_kinds::task, "sample");
   EXPECT_FALSE(is_raised("sample"));
   auto held = process_conditions().hold({sample});
   EXPECT_TRUE(is_raised("sample"));
@@ -51,7 +54,7 @@ TEST(conditions, a_follower_and_a_backoff_report_repeated_failures_by_default) {
 TEST(conditions, only_lasting_failures_of_one_class_count) {
   outcome_tracker tracker;
   const auto fails = [&](std::chrono::seconds at) {
-    tracker.on_failure("write", {.kind = "rpc", .title = "t", .cause = "tracked"},
+    tracker.on_failure("write", {.kind = condition_kinds::rpc, .title = "t", .cause = "tracked"},
                        outcome_tracker::time_point(at));
     return is_raised("tracked");
   };

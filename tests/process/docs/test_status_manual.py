@@ -6,8 +6,9 @@ import re
 from support.sealed import run
 
 TREE = pathlib.Path(__file__).parents[3]
-TABLES = re.sub(r'"\s+"', "", (TREE / "actors/problems/kinds.cpp").read_text())
-KINDS = set(re.findall(r'\{"(\w+)", (?:everyone|operators|peering|catalog|agent|agent_log),', TABLES))
+SOURCES = [TREE / "actors/problems/kinds.cpp", *sorted((TREE / "actors").rglob("condition_kinds.hpp"))]
+TABLES = re.sub(r'"\s+"', "", "".join(each.read_text() for each in SOURCES))
+KINDS = set(re.findall(r'\{\s*"(\w+)",\s+(?:visibility::)?(?:everyone|operators|peering|catalog|agent|agent_log),', TABLES))
 
 ALERTS_BY_KIND = {
     "audit_log": "AuditLinesLost",

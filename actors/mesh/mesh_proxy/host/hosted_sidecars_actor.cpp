@@ -22,6 +22,7 @@
 #include "actors/runtime/io_actor.hpp"
 #include "actors/runtime/io_thread.hpp"
 #include "actors/runtime/outside.hpp"
+#include "actors/telemetry/condition_kinds.hpp"
 #include "actors/telemetry/conditions.hpp"
 #include "actors/telemetry/log.hpp"
 #include "messages/command.pb.h"
@@ -68,7 +69,6 @@ class hosted_sidecars final : public io_actor<hosted_sidecars_actor> {
     return {
         // From the local registry.
         [this](const m::LocalProxies& changes) { on_changes(changes); },
-
     };
   }
 
@@ -352,10 +352,10 @@ class hosted_sidecars final : public io_actor<hosted_sidecars_actor> {
     };
     request(node_.router, caf::infinite, std::move(proposal))
         .then([finish](const m::CommandResult& outcome) { finish(outcome.error()); },
-              [finish](const caf::error& why) {
+              [this, finish](const caf::error& why) {
                 if (from_caf(why).reason == m::error_reason::servers_not_upgraded)
                   node_.conditions->raise(
-                      {.kind = "task",
+                      {.kind = condition_kinds::task,
                        .subject = "audit",
                        .title = "A sidecar on {node} cannot record its connections",
                        .cause = text_of(why),
