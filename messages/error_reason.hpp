@@ -1,5 +1,5 @@
-// The values of failure::reason. They travel between nodes: append only, and add the name to
-// error_reason.cpp.
+// The values of failure::reason. They travel between nodes, so none changes its number or name.
+// These are the shared ones. A feature declares its own as named_reasons, in its own header.
 #pragma once
 
 #include <cstdint>
@@ -13,25 +13,16 @@ namespace troupe::messages {
 
 enum class error_reason : std::uint8_t {
   none = 0,
-  state_incomplete = 1,           // the server is replaying or refetching
-  state_outdated = 2,             // the server has lost its leader, or lags behind it
-  state_behind = 3,               // the server lacks a write that the requester has seen
-  other_cluster = 4,              // the server belongs to another cluster than the agent follows
-  permission_denied = 5,          // the token lacks a permission
-  token_not_found = 6,            // the request's token does not exist, or has expired
-  acl_unavailable = 7,            // denied by acl.down_policy: no server could resolve the token
-  requested_token_not_found = 8,  // the token to read, not the request's own
-  auth_method_not_found = 9,
-  no_binding_rule = 10,  // a login matched no binding rule
+  state_incomplete = 1,   // the server is replaying or refetching
+  state_outdated = 2,     // the server has lost its leader, or lags behind it
+  state_behind = 3,       // the server lacks a write that the requester has seen
+  other_cluster = 4,      // the server belongs to another cluster than the agent follows
+  permission_denied = 5,  // the token lacks a permission
+  token_not_found = 6,    // the request's token does not exist, or has expired
+  acl_unavailable = 7,    // denied by acl.down_policy: no server could resolve the token
   no_leader = 11,
-  overloaded = 12,    // shed by admission control; the request did not run
-  rate_limited = 13,  // the request did not run
-  intention_exists = 14,
-  intention_not_legacy = 15,  // the legacy API cannot edit this destination
-  gossip_not_encrypted = 16,
-  no_peering = 17,
-  not_exported = 18,  // or the peer has no mesh gateway
-  no_mesh_gateway = 19,
+  overloaded = 12,        // shed by admission control; the request did not run
+  rate_limited = 13,      // the request did not run
   version_mismatch = 20,  // the data is intact, but this version cannot read it
   address_space_limit = 21,
   unreadable_snapshot = 22,
@@ -46,17 +37,18 @@ enum class error_reason : std::uint8_t {
   disk_full = 31,
   node_conflict = 32,  // a live member has this agent's node name or ID
   server_silent = 33,  // an RPC connection timed out; the server may only be stalled
-  not_tracked = 34,    // no tracked prefix covers the keys
-  history_gone = 35,   // the index was trimmed, purged or lost in a restore
-  concurrent_change = 36,
-  key_locked = 37,
-  would_empty_prefix = 38,
-  quota_exceeded = 39,
+};
+
+struct named_reason {
+  std::uint8_t number;
+  std::string_view name;
+
+  constexpr operator error_reason() const { return static_cast<error_reason>(number); }
 };
 
 inline constexpr std::string_view error_reason_header = "X-Troupe-Error-Reason";
 
-// The enumerator's name, which is what HTTP carries. A later version's value or name becomes none.
+// The name, which is what HTTP carries. A later version's value or name becomes none.
 std::string_view reason_name(error_reason reason);
 error_reason reason_named(std::string_view name);
 error_reason reason_numbered(std::uint32_t number);

@@ -5,6 +5,10 @@
 
 #include <re2/re2.h>
 
+#include "messages/acl/reasons.hpp"
+#include "messages/gossip/reasons.hpp"
+#include "messages/mesh/reasons.hpp"
+
 namespace troupe::messages {
 
 namespace {
@@ -36,8 +40,8 @@ error_reason reason_in_text(std::string_view text) {
   using enum error_reason;
   static const std::array<legacy_text, 12> table{{
       {token_not_found, {"(ACL system must be bootstrapped [a-z ]+: )?ACL not found"}},
-      {requested_token_not_found, {"token does not exist: ACL not found"}},
-      {auth_method_not_found, {R"(ACL not found: auth method \C*)"}},
+      {reasons::requested_token_not_found, {"token does not exist: ACL not found"}},
+      {reasons::auth_method_not_found, {R"(ACL not found: auth method \C*)"}},
       {acl_unavailable,
        {R"(Permission denied: (no server|the ACL token) [\w ,]+ \(see acl\.down_policy\))"}},
       {permission_denied, {R"(Permission denied(:\C*)?)"}},
@@ -45,9 +49,9 @@ error_reason reason_in_text(std::string_view text) {
       {overloaded, {"the agent or its server is overloaded [a-z ,]+"}},
       {rate_limited, {"(RPC )?rate limit exceeded[a-z ,]*"}},
       {upgrade_not_finalized, {"the write (request has|names) no command"}},
-      {intention_not_legacy, {R"(cannot use legacy intention API \C*)"}},
-      {intention_exists, {R"(Sources\[\d+\] defines \C* more than once)"}},
-      {gossip_not_encrypted,
+      {reasons::intention_not_legacy, {R"(cannot use legacy intention API \C*)"}},
+      {reasons::intention_exists, {R"(Sources\[\d+\] defines \C* more than once)"}},
+      {reasons::gossip_not_encrypted,
        {R"((Keyring is empty|No keyring to modify) \(encryption not enabled\))"}},
   }};
   return first_matching(table, without_hops(text));
@@ -57,8 +61,8 @@ error_reason reason_in_text(std::string_view text) {
 error_reason reason_in_text(std::string_view text, bool is_forbidden) {
   using enum error_reason;
   const auto found = reason_in_text(text);
-  if (is_forbidden ==
-      (means_denial(found) || found == requested_token_not_found || found == auth_method_not_found))
+  if (is_forbidden == (means_denial(found) || found == reasons::requested_token_not_found ||
+                       found == reasons::auth_method_not_found))
     return found;
   return none;
 }
@@ -114,7 +118,7 @@ error_reason result_reason(std::uint32_t sent, std::string_view text) {
 error_reason login_reason(const failure& why) {
   const bool is_bare =
       why.reason == error_reason::permission_denied && why.detail == "Permission denied";
-  return is_bare ? error_reason::no_binding_rule : why.reason;
+  return is_bare ? reasons::no_binding_rule : why.reason;
 }
 
 error_reason response_reason(std::string_view sent, int status, std::string_view body) {
@@ -125,9 +129,9 @@ error_reason problem_reason(std::string_view sent, std::string_view problem) {
   using enum error_reason;
   static const std::array<legacy_text, 4> table{{
       {permission_denied, {R"((Permission denied|the token lacks )\C*)"}},
-      {no_peering, {R"(no peering "\C*)"}},
-      {not_exported, {R"(the peer does not export \C*)"}},
-      {no_mesh_gateway, {R"([\w-]+ has no mesh gateway)"}},
+      {reasons::no_peering, {R"(no peering "\C*)"}},
+      {reasons::not_exported, {R"(the peer does not export \C*)"}},
+      {reasons::no_mesh_gateway, {R"([\w-]+ has no mesh gateway)"}},
   }};
   return sent.empty() ? first_matching(table, problem) : reason_named(sent);
 }

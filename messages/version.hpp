@@ -7,20 +7,8 @@ namespace troupe::messages {
 
 inline constexpr std::string_view troupe_version = "0.14.0";
 
-// What log entries may ask of a server that an older one would pass over in silence, so that the
-// states would differ, or stop at. cluster/feature_level.hpp says when a leader accepts them.
-//   1: KvWrite.ttl
-//   2: Command.restore and registrations
-//   3: CaRoot.signing_cert
-//   4: Command.virtual_ips
-//   5: Command.config_entry_set and config_entry_delete
-//   6: a restore of tables in format 3
-//   7: Command.node_trust, cluster_id and state_check; AclTokenSet.rename; whatever else
-//      declares it (storage/*/commands.hpp, tables.hpp, messages/config_entry/kinds/)
-//   8: whatever declares it
-//   9: Command.kv_apply, kv_tracking, kv_history_trim and author; the tables of KV history
-//  10: Command.kv_quota and its table; history leaves out the delete of a very large tree
-inline constexpr unsigned log_vocabulary = 10;
+// The latest_feature_level. Not a constant here, so that a new level recompiles few files.
+extern const unsigned log_vocabulary;
 
 // What clients are told: they choose by it what they may send.
 inline constexpr std::string_view consul_version = "1.22.7";

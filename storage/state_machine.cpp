@@ -8,6 +8,7 @@
 #include <unistd.h>
 
 #include "messages/cluster/feature_level.hpp"
+#include "messages/cluster/latest_feature_level.hpp"
 #include "messages/error_reason.hpp"
 #include "messages/limits/raft.hpp"
 #include "messages/version.hpp"
@@ -52,8 +53,8 @@ failure unknown_entry(const LogEntry& entry, const std::string& what) {
           messages::error_reason::version_mismatch};
 }
 
-static_assert(log_entry_format == messages::configuration_format(messages::log_vocabulary));
-static_assert(state_format == state_format_at(messages::log_vocabulary));
+static_assert(log_entry_format == messages::configuration_format(messages::latest_feature_level));
+static_assert(state_format == state_format_at(messages::latest_feature_level));
 
 void use_feature_level(apply_context& batch, unsigned level) {
   if (level > messages::compatible_feature_level &&

@@ -5,6 +5,7 @@
 #include <vector>
 
 #include "actors/acl/identity.hpp"
+#include "messages/acl/reasons.hpp"
 #include "messages/auth/binding_rules.hpp"
 #include "messages/auth/variables.hpp"
 #include "messages/error_reason.hpp"
@@ -72,7 +73,7 @@ result<m::AclLoggedIn> token_of_login(const storage::read_transaction& txn,
   if (!method)
     return failure{errc::forbidden,
                    "ACL not found: auth method \"" + login.auth_method() + "\" not found",
-                   messages::error_reason::auth_method_not_found};
+                   messages::reasons::auth_method_not_found};
   auto found = identify(*method, login);
   if (!found)
     return found.error();
@@ -92,7 +93,7 @@ result<m::AclLoggedIn> token_of_login(const storage::read_transaction& txn,
       is_bound = grant_binding(rule, *bound, datacenter, txn, token) || is_bound;
   }
   if (!is_bound)
-    return failure{errc::forbidden, "Permission denied", messages::error_reason::no_binding_rule};
+    return failure{errc::forbidden, "Permission denied", messages::reasons::no_binding_rule};
   m::auth::variables names;
   names["auth_method_type"] = method->type();
   names["auth_method_name"] = method->name();

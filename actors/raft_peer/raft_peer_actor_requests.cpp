@@ -15,6 +15,7 @@
 #include "actors/runtime/errors.hpp"
 #include "messages/cluster/feature_level.hpp"
 #include "messages/failure_text.hpp"
+#include "messages/kv/history_feature.hpp"
 #include "messages/limit_reached.hpp"
 #include "messages/limits/raft.hpp"
 #include "storage/log_command.hpp"

@@ -10,6 +10,7 @@
 #include "messages/error_reason.hpp"
 #include "messages/go_compat/go_quote.hpp"
 #include "messages/kv/kv_history.pb.h"
+#include "messages/kv/quota_feature.hpp"
 #include "messages/limit_reached.hpp"
 #include "messages/text/byte_size.hpp"
 #include "storage/catalog/catalog_counts.hpp"
@@ -115,7 +116,7 @@ failure state_is_full(const state_space& space) {
     return {errc::too_large,
             fmt::format("the state has reached limits.state_size_mb, {}: {}, or raise that setting",
                         byte_size_text(space.configured_limit), way_out),
-            error_reason::quota_exceeded};
+            messages::reasons::quota_exceeded};
   if (space.state_bytes < state_space::blamed_bytes_min)
     return disks_are_full();
   return {errc::failed,
@@ -144,7 +145,7 @@ result<void> check_quota(const messages::KvQuota& quota, kv_usage growth) {
       fmt::format("the quota of {} {}: delete keys under it, or have an operator raise it "
                   "with `troupe kv quota`",
                   messages::go_quote(quota.prefix().empty() ? "/" : quota.prefix()), what),
-      error_reason::quota_exceeded};
+      messages::reasons::quota_exceeded};
 }
 
 result<void> check_kv_quotas(const storage::transaction& txn,
@@ -174,7 +175,7 @@ result<void> check_instances(const storage::read_transaction& txn,
                      fmt::format("the service {} has reached limits.instances_per_service, {}: "
                                  "deregister instances, or raise that setting on the servers",
                                  messages::go_quote(service), limit),
-                     error_reason::quota_exceeded};
+                     messages::reasons::quota_exceeded};
   }
   return {};
 }

@@ -1,4 +1,4 @@
-// The finalized feature level, which limits what a leader may log (version.hpp lists the levels).
+// The finalized feature level, which limits what a leader may log (see latest_feature_level.hpp).
 //
 // It is part of the Raft configuration. So a new cluster has it from its first entry, raising it is
 // ordered with membership changes, and an operator's restore leaves it alone.
@@ -13,10 +13,8 @@ namespace troupe::messages {
 // That of 0.11.0. Levels up to it need no finalization: they are used once all servers have them.
 inline constexpr unsigned compatible_feature_level = 7;
 
-// The last one of 0.12.0, and the first with KV history.
+// The last one of 0.12.0.
 inline constexpr unsigned feature_level_of_0_12_0 = 8;
-inline constexpr unsigned kv_history_feature_level = 9;
-inline constexpr unsigned quota_feature_level = 10;
 
 // Gossip tags since 0.12.0. Only servers have the second.
 inline constexpr auto troupe_version_tag = "troupe_version";

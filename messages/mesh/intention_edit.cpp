@@ -13,6 +13,7 @@
 #include "messages/limit_reached.hpp"
 #include "messages/limits/catalog.hpp"
 #include "messages/mesh/intention_limits.hpp"
+#include "messages/mesh/reasons.hpp"
 #include "messages/text/ascii.hpp"
 #include "messages/text/error_list.hpp"
 
@@ -77,7 +78,7 @@ result<bool> edit_legacy(ServiceIntentions& entry, const IntentionWrite& write) 
       return refused_edit(
           "cannot use legacy intention API to edit intentions with a destination of " +
               go_quote(entry.name()) + " after editing them via a service-intentions config entry",
-          error_reason::intention_not_legacy);
+          reasons::intention_not_legacy);
     *sources.Add() = write.source();
     return true;
   }
@@ -156,7 +157,7 @@ result<ServiceIntentions> edited(ServiceIntentions entry, const IntentionWrite& 
   entry_traits::normalize(entry);
   if (auto why = entry_traits::validate(entry); !why.empty())
     return refused_edit(std::move(why),
-                        is_duplicate ? error_reason::intention_exists : error_reason::none);
+                        is_duplicate ? reasons::intention_exists : error_reason::none);
   if (entry.ByteSizeLong() > std::max(bytes_before, entry_bytes_max)) {
     limit_reached<"intentions_bytes_max">();
     return refused_edit(fmt::format("the intentions of {} would exceed {} bytes",

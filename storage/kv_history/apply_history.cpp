@@ -7,6 +7,7 @@
 
 #include "messages/error_reason.hpp"
 #include "messages/go_compat/go_quote.hpp"
+#include "messages/kv/history_feature.hpp"
 #include "messages/kv/kv_change.hpp"
 #include "messages/limit_reached.hpp"
 #include "messages/limits/kv_history.hpp"
@@ -106,7 +107,7 @@ result<std::string> purge_history(apply_context& batch, const KvTrackingWrite& w
     return failure{errc::conflict,
                    go_quote(write.prefix()) + " is not a tracked prefix" +
                        (outer ? "; its history is a part of " + go_quote(*outer) : ""),
-                   messages::error_reason::not_tracked};
+                   messages::reasons::not_tracked};
   }
   const bool ends = write.verb() == KvTrackingWrite::UNTRACK;
   const auto before = ends || write.before() == 0 ? batch.log_index() : write.before();

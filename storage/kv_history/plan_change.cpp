@@ -8,6 +8,7 @@
 
 #include "messages/error_reason.hpp"
 #include "messages/go_compat/go_quote.hpp"
+#include "messages/kv/history_feature.hpp"
 #include "messages/limits/kv_history.hpp"
 #include "storage/archive/digest.hpp"
 #include "storage/kv/tables.hpp"
@@ -100,7 +101,7 @@ result<void> add_differences(const transaction& txn, past_values wanted, std::in
                      "the key " + messages::go_quote(key) +
                          " is locked by a session, and would change: wait for its release, or "
                          "keep locks under another prefix",
-                     error_reason::key_locked};
+                     messages::reasons::key_locked};
     (*added)->set_modify_index(modify_index);
     out.set_tracked(out.tracked() && tracked_prefix_of(txn, key));
   }
@@ -124,7 +125,7 @@ result<void> plan_kv_change(const transaction& txn, const KvApply& change, std::
   out.set_digest(digest_of_plan(out));
   if (!change.digest().empty() && change.digest() != out.digest())
     return failure{errc::conflict, "another writer has changed these keys since the diff was made",
-                   error_reason::concurrent_change};
+                   messages::reasons::concurrent_change};
   if ((change.prune() || is_rollback) && scope.is_prefix() && !change.force() &&
       empties_prefix(txn, scope.name(), out))
     return failure{
@@ -132,7 +133,7 @@ result<void> plan_kv_change(const transaction& txn, const KvApply& change, std::
         fmt::format("{}, so every key under {} would be deleted; force it if you mean that",
                     is_rollback ? "the prefix was empty at that index" : "the input has no key",
                     messages::go_quote(scope.name())),
-        error_reason::would_empty_prefix};
+        messages::reasons::would_empty_prefix};
   return {};
 }
 

@@ -6,6 +6,7 @@
 
 #include "messages/error_reason.hpp"
 #include "messages/go_compat/go_quote.hpp"
+#include "messages/kv/history_feature.hpp"
 #include "messages/kv/kv_change.hpp"
 #include "messages/limit_reached.hpp"
 #include "messages/limits/kv_history.hpp"
@@ -34,7 +35,7 @@ result<KvTracking> tracking_of_scope(const transaction& txn, const KvScope& scop
                  messages::go_quote(scope.name()) +
                      " has no history, because it is not under a tracked prefix: see `troupe kv "
                      "track`",
-                 messages::error_reason::not_tracked};
+                 messages::reasons::not_tracked};
 }
 
 // The number of the first change above an index, or the end.
@@ -58,7 +59,7 @@ result<std::uint64_t> first_change_to_undo(const transaction& txn, const KvTrack
     return failure{errc::conflict,
                    fmt::format("the history of {} at index {} is gone: {}",
                                messages::go_quote(tracking.prefix()), index, why),
-                   messages::error_reason::history_gone};
+                   messages::reasons::history_gone};
   };
   if (index > current)
     return failure{errc::bad_request,

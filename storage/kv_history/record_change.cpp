@@ -8,6 +8,7 @@
 #include <fmt/core.h>
 
 #include "messages/kv/kv_change.hpp"
+#include "messages/kv/quota_feature.hpp"
 #include "messages/limits/kv_history.hpp"
 #include "messages/text/utf8.hpp"
 #include "storage/acl/read_acl.hpp"

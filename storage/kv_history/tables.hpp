@@ -7,6 +7,7 @@
 #include <string_view>
 
 #include "messages/cluster/feature_level.hpp"
+#include "messages/kv/history_feature.hpp"
 #include "messages/kv/kv_history.pb.h"
 #include "storage/tables.hpp"
 

@@ -3,6 +3,7 @@
 
 #include "messages/cluster/feature_level.hpp"
 #include "messages/kv/kv_quota.pb.h"
+#include "messages/kv/quota_feature.hpp"
 #include "storage/apply.hpp"
 
 namespace troupe::storage {

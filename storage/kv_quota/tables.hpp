@@ -7,6 +7,7 @@
 
 #include "messages/cluster/feature_level.hpp"
 #include "messages/kv/kv_quota.pb.h"
+#include "messages/kv/quota_feature.hpp"
 #include "storage/tables.hpp"
 
 namespace troupe::storage {

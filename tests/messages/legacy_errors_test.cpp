@@ -6,6 +6,10 @@
 
 #include <gtest/gtest.h>
 
+#include "messages/acl/reasons.hpp"
+#include "messages/gossip/reasons.hpp"
+#include "messages/mesh/reasons.hpp"
+
 namespace troupe::messages::legacy_error_cases {
 namespace {
 
@@ -23,8 +27,8 @@ const std::vector<released_error> released = {
     {token_not_found, 403,
      "ACL system must be bootstrapped before making any requests that require authorization: ACL "
      "not found"},
-    {requested_token_not_found, 403, "token does not exist: ACL not found"},
-    {auth_method_not_found, 403, "ACL not found: auth method \"x\" not found"},
+    {reasons::requested_token_not_found, 403, "token does not exist: ACL not found"},
+    {reasons::auth_method_not_found, 403, "ACL not found: auth method \"x\" not found"},
     {permission_denied, 403, "Permission denied"},
     {permission_denied, 403,
      "Permission denied: token with AccessorID '00000000-0000-0000-0000-000000000002' lacks "
@@ -45,11 +49,11 @@ const std::vector<released_error> released = {
     {rate_limited, 429, "rate limit exceeded, try again later or against a different server"},
     {rate_limited, 503,
      "rate limit exceeded for operation that can only be performed by the leader, try again later"},
-    {intention_exists, 500, "Sources[1] defines \"a\" more than once"},
-    {intention_not_legacy, 500,
+    {reasons::intention_exists, 500, "Sources[1] defines \"a\" more than once"},
+    {reasons::intention_not_legacy, 500,
      "cannot use legacy intention API to edit intentions with a destination of \"b\" after editing "
      "them via a service-intentions config entry"},
-    {gossip_not_encrypted, 500, "Keyring is empty (encryption not enabled)"},
+    {reasons::gossip_not_encrypted, 500, "Keyring is empty (encryption not enabled)"},
     {none, 404, "Requested policy does not exist: ACL not found"},
 };
 
@@ -84,17 +88,17 @@ TEST(legacy_errors, a_reason_that_was_sent_wins) {
 TEST(legacy_errors, a_bare_denial_of_a_login_means_that_no_rule_matched) {
   failure why{errc::forbidden, "Permission denied"};
   why.reason = legacy_reason(why);
-  EXPECT_EQ(login_reason(why), no_binding_rule);
+  EXPECT_EQ(login_reason(why), reasons::no_binding_rule);
 }
 
 TEST(legacy_errors, problems_of_a_proxy_have_their_reasons) {
   EXPECT_EQ(problem_reason("", "the token lacks node:read for its instances"), permission_denied);
   EXPECT_EQ(problem_reason("", "no peering \"a\" is established and usable in the mesh"),
-            no_peering);
+            reasons::no_peering);
   EXPECT_EQ(
       problem_reason("", "the peer does not export it as a mesh service, or has no mesh gateway"),
-      not_exported);
-  EXPECT_EQ(problem_reason("", "dc2 has no mesh gateway"), no_mesh_gateway);
+      reasons::not_exported);
+  EXPECT_EQ(problem_reason("", "dc2 has no mesh gateway"), reasons::no_mesh_gateway);
   EXPECT_EQ(problem_reason("", "waiting for dc2 has no mesh gateway"), none);
 }
 

@@ -1,5 +1,6 @@
 #!/usr/bin/env python3
-"""Checks that a new limit, command or config entry field recompiles under a quarter of the agent:  check_rebuilds.py BUILD
+"""Checks that a new limit, command, config entry field, error reason, feature level or condition recompiles under a quarter
+of the agent:  check_rebuilds.py BUILD
 
 The measure is source bytes, by the dependencies that the compiler wrote when it built the agent.
 """
@@ -15,6 +16,14 @@ from build_units import ROOT, compiled_units
 from report import report
 
 SHARE_MAX = 0.25
+OFTEN_EDITED = [
+    "messages/limits/*.hpp",
+    "messages/config_entry/kinds/*.proto",
+    "messages/*/reasons.hpp",
+    "messages/*/*_feature.hpp",
+    "messages/cluster/latest_feature_level.hpp",
+    "actors/**/condition_kinds.hpp",
+]
 
 
 def ninja_tool(build, *words):
@@ -40,7 +49,7 @@ def recompiled_shares(build):
 def faults(build):
     shares = recompiled_shares(build)
     protos = [ROOT / "messages/command.proto", ROOT / "messages/config_entry/config_entry.proto"]
-    for file in [*ROOT.glob("messages/limits/*.hpp"), *protos, *ROOT.glob("messages/config_entry/kinds/*.proto")]:
+    for file in [*protos, *(each for pattern in OFTEN_EDITED for each in ROOT.glob(pattern))]:
         name = file.relative_to(ROOT)
         share = shares.get(str(build / name.with_suffix(".pb.h") if file.suffix == ".proto" else file))
         if share is None:

@@ -10,6 +10,7 @@
 #include "actors/runtime/errors.hpp"
 #include "actors/telemetry/log.hpp"
 #include "messages/error_reason.hpp"
+#include "messages/kv/quota_feature.hpp"
 
 namespace troupe::actors {
 
@@ -313,7 +314,7 @@ void local_registry_state::on_not_proposed(const caf::error& why, const step_gro
     core_->on_no_leader();
   // What is refused for itself would only be refused again, and hold up other changes; the next
   // comparison finds the item.
-  if (failed.reason == m::error_reason::quota_exceeded) {  // another instance may leave soon
+  if (failed.reason == m::reasons::quota_exceeded) {  // another instance may leave soon
     rejections_.note_rejection(rounds_.steps()[group.front()], failed);
     rounds_.note_refusal();
   } else if (is_for_itself) {

@@ -5,6 +5,7 @@
 #include "actors/agent/condition_kinds.hpp"
 #include "messages/catalog/check_ids.hpp"
 #include "messages/error_reason.hpp"
+#include "messages/kv/quota_feature.hpp"
 
 namespace troupe::actors {
 
@@ -86,7 +87,7 @@ std::vector<condition> sync_rejections::conditions(const local_state& state) con
                                      .cause = rejected.why.detail});
     if (rejected.why.code == m::errc::forbidden)
       added.remedy = service == nullptr ? "agent_token" : "service_token";
-    if (rejected.why.reason == m::error_reason::quota_exceeded)
+    if (rejected.why.reason == m::reasons::quota_exceeded)
       added.remedy = "service_quota";
     if (service != nullptr) {
       added.service = service->service();

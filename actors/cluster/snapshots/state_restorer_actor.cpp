@@ -13,6 +13,7 @@
 #include "messages/cluster/feature_level.hpp"
 #include "messages/command.pb.h"
 #include "messages/error_reason.hpp"
+#include "messages/kv/history_feature.hpp"
 #include "messages/limits/storage.hpp"
 #include "storage/archive/archive.hpp"
 #include "storage/archive/commands.hpp"

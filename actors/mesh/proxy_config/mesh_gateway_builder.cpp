@@ -18,6 +18,7 @@
 #include "actors/rpc/consul/exchange.hpp"
 #include "messages/go_compat/go_quote.hpp"
 #include "messages/mesh/proxy_targets.hpp"
+#include "messages/mesh/reasons.hpp"
 #include "messages/peering/names.hpp"
 #include "messages/text/ascii.hpp"
 
@@ -215,7 +216,7 @@ class gateway_routes {
       set_problem(*target, m::error_reason::permission_denied,
                   "the token lacks service:read or node:read for its mesh gateways");
     else if (target->endpoints().empty())
-      set_problem(*target, m::error_reason::no_mesh_gateway, name + " has no mesh gateway");
+      set_problem(*target, m::reasons::no_mesh_gateway, name + " has no mesh gateway");
     drop_loops(gateway_, false, *target);
   }
 

@@ -10,6 +10,7 @@
 #include "actors/authorization/spiffe_id.hpp"
 #include "actors/mesh/proxy_config/missing_input.hpp"
 #include "messages/go_compat/go_quote.hpp"
+#include "messages/mesh/reasons.hpp"
 #include "messages/text/ascii.hpp"
 
 namespace troupe::actors::proxy_config {
@@ -56,7 +57,7 @@ void use_gateways_of(const std::string& datacenter, bool is_reachable,
     set_problem(out, m::error_reason::permission_denied,
                 "the token lacks service:read or node:read for the mesh gateways of " + datacenter);
   else
-    set_problem(out, m::error_reason::no_mesh_gateway, datacenter + " has no mesh gateway");
+    set_problem(out, m::reasons::no_mesh_gateway, datacenter + " has no mesh gateway");
 }
 
 watched<m::PeerTrustBundles> watch_peer_trust(const std::string& peer, watch_source& watches) {
@@ -106,7 +107,7 @@ void route_through_gateways(const std::string& mode, const upstream_origin& orig
     add_endpoints(remote->instances(), true, false, next_hop);
     is_reachable = has_healthy_endpoint(next_hop);
     if (next_hop.endpoints().empty())
-      set_problem(out, m::error_reason::no_mesh_gateway, out.datacenter() + " has no mesh gateway");
+      set_problem(out, m::reasons::no_mesh_gateway, out.datacenter() + " has no mesh gateway");
   }
   use_gateways_of(origin.datacenter, is_reachable, origin, watches, out);
 }
@@ -132,7 +133,7 @@ void build_peer_target(const std::string& mode, const upstream_origin& origin,
     return;
   if (trust->bundles().empty() || trust->bundles(0).roots().empty())
     return set_problem(
-        out, m::error_reason::no_peering,
+        out, m::reasons::no_peering,
         "no peering " + m::go_quote(peer) + " is established and usable in the mesh");
   *out.mutable_peer() = trust->bundles(0);
   const auto* found = health ? require_named(out, *health, "its instances") : nullptr;
@@ -145,7 +146,7 @@ void build_peer_target(const std::string& mode, const upstream_origin& origin,
     set_problem(out, m::error_reason::permission_denied,
                 "the token lacks service:read or node:read for its instances");
   else if (out.endpoints().empty())
-    set_problem(out, m::error_reason::not_exported,
+    set_problem(out, m::reasons::not_exported,
                 "the peer does not export it as a mesh service, or has no mesh gateway");
   else if (out.mesh_gateway() == "local")
     use_gateways_of(origin.datacenter, true, origin, watches, out);
@@ -158,7 +159,7 @@ void build_chain_peer_target(const std::string& mode, const upstream_origin& ori
   const auto* trust = require_for(unreported, watch_peer_trust(peer, watches), "its peer");
   if (trust == nullptr || !trust->is_ambiguous())
     return build_peer_target(mode, origin, nullptr, watches, out);
-  set_problem(out, m::error_reason::no_peering,
+  set_problem(out, m::reasons::no_peering,
               "the peer name " + m::go_quote(peer) + " is ambiguous: see `troupe peering read`");
 }
 

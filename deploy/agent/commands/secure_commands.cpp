@@ -22,6 +22,7 @@
 #include "gateway/cli/command_context.hpp"
 #include "gateway/cli/json_text.hpp"
 #include "messages/acl/built_in.hpp"
+#include "messages/acl/reasons.hpp"
 #include "messages/ca/authority.hpp"
 #include "messages/ca/join_token.hpp"
 #include "messages/ca/parts.hpp"
@@ -280,7 +281,7 @@ int share_dns_token(command_context& ctx) {
   const std::string accessor(messages::acl::shared_dns_accessor);
   const auto path = "/v1/acl/token/" + accessor;
   const auto found = ctx.client.expect("GET", path);
-  if (!found && found.error().reason != messages::error_reason::requested_token_not_found)
+  if (!found && found.error().reason != messages::reasons::requested_token_not_found)
     return ctx.fail("Error reading the DNS token: " + found.error().detail);
   boost::json::object token{{"AccessorID", accessor},
                             {"Description", "DNS token of all enrolled agents"}};

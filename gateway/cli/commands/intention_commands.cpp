@@ -18,6 +18,7 @@
 #include "messages/hcl/parse_options.hpp"
 #include "messages/json/json_codec.hpp"
 #include "messages/mesh/intention_rules.hpp"
+#include "messages/mesh/reasons.hpp"
 
 namespace troupe::gateway::cli {
 
@@ -176,8 +177,8 @@ result<bool> store_intention(const api_client& client, const Intention& rule, bo
     if (created)
       return true;
     const auto reason = created.error().reason;
-    if (reason != messages::error_reason::intention_not_legacy &&
-        reason != messages::error_reason::intention_exists)
+    if (reason != messages::reasons::intention_not_legacy &&
+        reason != messages::reasons::intention_exists)
       return created.error();
   }
   const auto before = find_intention(client, {rule.source_name(), rule.destination_name()});

@@ -16,6 +16,7 @@
 #include "messages/error_reason.hpp"
 #include "messages/go_compat/go_duration.hpp"
 #include "messages/json/json_codec.hpp"
+#include "messages/kv/history_feature.hpp"
 #include "messages/kv/kv_change.hpp"
 
 namespace troupe::gateway::cli {
@@ -72,7 +73,7 @@ messages::result<void> check_pruned_folders(const KvApply& change, const KvPlan&
       fmt::format("-prefix is the top level, so -prune would delete these folders, in which the "
                   "input has no key: {}",
                   fmt::join(folders, ", ")),
-      messages::error_reason::would_empty_prefix};
+      messages::reasons::would_empty_prefix};
 }
 
 // The flags and steps that both commands have.

@@ -5,6 +5,7 @@
 #include "gateway/cli/json_text.hpp"
 #include "gateway/cli/kv_change/diff_text.hpp"
 #include "messages/error_reason.hpp"
+#include "messages/kv/history_feature.hpp"
 
 namespace troupe::gateway::cli {
 
@@ -80,7 +81,7 @@ int failed_kv_request(const terminal& with, std::string_view doing, const messag
   failed_request(with, doing, why);
   if (why.http_status == 404)
     with.err("This command needs an agent of troupe 0.13.0 or later.\n");
-  if (why.reason == messages::error_reason::would_empty_prefix)
+  if (why.reason == messages::reasons::would_empty_prefix)
     with.err("Give -force to delete them.\n");
   return 1;
 }

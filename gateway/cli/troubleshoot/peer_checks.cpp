@@ -9,6 +9,7 @@
 #include "gateway/cli/commands/peer_names.hpp"
 #include "gateway/cli/json_text.hpp"
 #include "messages/legacy_errors.hpp"
+#include "messages/mesh/reasons.hpp"
 #include "messages/text/ascii.hpp"
 
 namespace troupe::gateway::cli {
@@ -145,9 +146,9 @@ void check_peering_state(const api_client& client, const std::string& peer, diag
 bool explain_missing_import(const api_client& client, const messages::ProxyTarget& target,
                             diagnosis& to) {
   const auto reason = messages::problem_reason(target.problem_reason(), target.problem());
-  if (reason == messages::error_reason::no_peering)
+  if (reason == messages::reasons::no_peering)
     explain_missing_peering(client, target.peer().peer(), to);
-  else if (reason == messages::error_reason::not_exported)
+  else if (reason == messages::reasons::not_exported)
     explain_missing_gateways(client, target, to);
   else
     return false;

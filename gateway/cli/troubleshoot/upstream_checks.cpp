@@ -15,6 +15,7 @@
 #include "gateway/cli/troubleshoot/sidecar_trial.hpp"
 #include "messages/json/json_codec.hpp"
 #include "messages/legacy_errors.hpp"
+#include "messages/mesh/reasons.hpp"
 #include "messages/mesh/service_spelling.hpp"
 #include "messages/network/host_port.hpp"
 
@@ -25,7 +26,7 @@ namespace {
 // Of one target, so that the report stays readable and quick.
 constexpr int instances_examined = 8;
 
-int healthy_count(const messages::ProxyTarget& target) {
+int healthy_endpoints(const messages::ProxyTarget& target) {
   return static_cast<int>(
       std::ranges::count_if(target.endpoints(), [](const auto& each) { return each.healthy(); }));
 }
@@ -73,7 +74,7 @@ bool is_denial(const UpstreamOrTarget& of) {
 
 const char* target_remedy(const messages::ProxyTarget& target) {
   if (messages::problem_reason(target.problem_reason(), target.problem()) ==
-      messages::error_reason::no_mesh_gateway)
+      messages::reasons::no_mesh_gateway)
     return "Start one there with `connect proxy -gateway mesh -register`, or change the upstream's "
            "mesh gateway mode.";
   return "Check the upstream's name, datacenter and mesh gateway mode, and that the servers are "
@@ -184,7 +185,7 @@ class upstream_checker {
                      const std::vector<std::string>& list) {
     const auto& targets = upstream.targets();
     const auto serving = std::ranges::find_if(
-        list, [&targets](const std::string& id) { return healthy_count(targets.at(id)) > 0; });
+        list, [&targets](const std::string& id) { return healthy_endpoints(targets.at(id)) > 0; });
     if (serving == list.end()) {
       for (const auto& id : list)
         explain_outage(targets.at(id), chain_target(upstream, id));
@@ -199,7 +200,7 @@ class upstream_checker {
     if (target.problem_reason() == messages::spelling_reason)
       return to_.fail("The " + excerpt(target.problem()), "Correct the upstream's name.");
     const auto& mode = target.mesh_gateway();
-    to_.pass(fmt::format("{} has {} healthy of {} {}", label, healthy_count(target),
+    to_.pass(fmt::format("{} has {} healthy of {} {}", label, healthy_endpoints(target),
                          target.endpoints_size(),
                          mode.empty() ? "instances" : mode + " mesh gateways"));
     if (client_.runs_in_agent())
@@ -422,7 +423,7 @@ std::string list_upstreams(const messages::ProxyConfig& config) {
                                                               upstream.targets().end());
     for (const auto& [id, target] : sorted)
       rows.push_back({name, address, printable_name(id),
-                      fmt::format("{}/{}", healthy_count(target), target.endpoints_size()),
+                      fmt::format("{}/{}", healthy_endpoints(target), target.endpoints_size()),
                       excerpt(target.problem())});
   }
   return table(rows);

@@ -2,6 +2,7 @@
 #include "actors/acl/requests.hpp"
 #include "actors/rpc/writes.hpp"
 #include "gateway/grpc/services/services_actor.hpp"
+#include "messages/acl/reasons.hpp"
 #include "messages/command.pb.h"
 #include "messages/dataplane/dataplane.pb.h"
 #include "messages/legacy_errors.hpp"
@@ -21,9 +22,9 @@ std::optional<status> check_acl_write(const services_settings& settings, const c
 
 status login_status(const messages::failure& why) {
   const auto reason = messages::login_reason(why);
-  if (reason == messages::error_reason::auth_method_not_found)
+  if (reason == messages::reasons::auth_method_not_found)
     return {status_code::invalid_argument, why.detail};
-  if (reason == messages::error_reason::no_binding_rule)
+  if (reason == messages::reasons::no_binding_rule)
     return {status_code::permission_denied, why.detail};
   if (why.code == messages::errc::failed || why.code == messages::errc::forbidden)
     return {status_code::unauthenticated, why.detail};

@@ -8,6 +8,7 @@
 
 #include "gateway/http/acl/acl_rows.hpp"
 #include "messages/acl/acl_body.pb.h"
+#include "messages/acl/reasons.hpp"
 #include "messages/acl/rules.hpp"
 #include "messages/error_reason.hpp"
 
@@ -140,7 +141,7 @@ result<m::Propose> acl_token_clone::parse(api_request& http) {
 api_response acl_token_clone::render(m::CommandResult& answer, const api_request& http) {
   if (answer.acl().missing())
     return text_response(403, "token does not exist: ACL not found",
-                         m::error_reason::requested_token_not_found);
+                         m::reasons::requested_token_not_found);
   return written(answer, answer.acl().token(), http);
 }
 
@@ -198,7 +199,7 @@ api_response acl_token_self::render(m::AclTokens& answer, const api_request& htt
   if (answer.tokens().empty() || token_has_expired(answer.tokens(0).expiration_time()))
     return failed_read(403, "token does not exist: ACL not found",
                        http.path_tail().empty() ? m::error_reason::token_not_found
-                                                : m::error_reason::requested_token_not_found);
+                                                : m::reasons::requested_token_not_found);
   const auto& token = answer.tokens(0);
   if (!http.has("expanded"))
     return row_response(answer.meta(), token, http);

@@ -6,6 +6,7 @@
 #include <vector>
 
 #include "messages/go_compat/go_quote.hpp"
+#include "messages/gossip/reasons.hpp"
 #include "messages/legacy_errors.hpp"
 #include "messages/limits/gossip.hpp"
 #include "messages/text/error_list.hpp"
@@ -94,8 +95,8 @@ std::vector<std::string> errors_of(const m::Keyrings& answer) {
 m::error_reason keyring_reason(const m::Keyrings& keyrings) {
   for (const auto& pool : keyrings.pools()) {
     for (const auto& [node, text] : pool.messages()) {
-      if (m::result_reason(0, text) == m::error_reason::gossip_not_encrypted)
-        return m::error_reason::gossip_not_encrypted;
+      if (m::result_reason(0, text) == m::reasons::gossip_not_encrypted)
+        return m::reasons::gossip_not_encrypted;
     }
   }
   return m::error_reason::none;

@@ -5,6 +5,7 @@
 #include <random>
 
 #include "messages/error_reason.hpp"
+#include "messages/kv/history_feature.hpp"
 #include "messages/kv/kv_change.hpp"
 #include "storage/cluster/state_hash.hpp"
 #include "storage/kv/tables.hpp"
@@ -164,7 +165,7 @@ TEST_F(kv_history_test, every_kept_index_reads_as_it_was_on_every_server) {
     for (const auto& [index, state] : states) {
       const auto found = at("app/", index);
       if (index < kept.kept_from())
-        ASSERT_TRUE(!found && found.error().reason == reason::history_gone) << index;
+        ASSERT_TRUE(!found && found.error().reason == messages::reasons::history_gone) << index;
       else
         ASSERT_TRUE(found && *found == state) << "index " << index << " at step " << step;
     }
@@ -182,7 +183,7 @@ TEST_F(kv_history_test, untracked_keys_and_ended_tracking_leave_no_row) {
   EXPECT_EQ(tracked("app/").changes(), 2U);
   store.run(tracking(m::KvTrackingWrite::UNTRACK, "app/"));
   EXPECT_EQ(rows_in<kv_history_table>() + rows_in<kv_tracked_table>(), 0U);
-  EXPECT_EQ(at("app/", store.index()).error().reason, reason::not_tracked);
+  EXPECT_EQ(at("app/", store.index()).error().reason, messages::reasons::not_tracked);
 }
 
 TEST_F(kv_history_test, the_deletion_of_a_large_tree_is_kept_beyond_the_size_limit) {
