@@ -19,6 +19,7 @@ SHARED_ACTORS = {"runtime", "system", "authorization", "cluster_view", "net", "t
 # All that a feature shows to others.
 PUBLIC = ("/interface.hpp", "/requests.hpp", "/condition_kinds.hpp")
 FILE_LINES_MAX = 900
+EXAMPLE_TEST = "tests/actors/runtime/heartbeat_example_test.cpp"
 
 BANNED = [
     # (what, where it may stand, why)
@@ -43,10 +44,23 @@ BANNED = [
     (r"caf::(detail|scheduler|execution_unit|resumable|type_erased|(make_)?mailbox_element|(make_)?message_(id|view)|invoke_message|typed_mpi)"
      r"|current_mailbox_element|new_request_id\(|[>.]enqueue\(|\.cvals\(|\.stages\(", ("actors/runtime/", "tests/"),
      "CAF's internals stay in actors/runtime: see its README"),
+    (r"caf::(typed_)?event_based_actor\b(?!\.hpp)|stateful_(actor|pointer)\b(?!\.hpp)|_actor::(pointer|base)\b|[.>]spawn(<caf::[^>]*>)?\(",
+     ("actors/runtime/", "bench/", "tests/"), "an actor has the actor_base: see actors/README.md"),
+    (r"delayed_(anon_)?send|scheduled_send|(?<![a-z]\.)\bclock\(\)\.now\(", ("actors/runtime/", "bench/", "tests/", "deploy/agent/node/raft_departure"),
+     "an actor's time is its base's: now(), after(), every() and timer"),
+    # What is left belongs to a connection or a request, or is no actor.
+    (r"\bpost_after\(",
+     ("actors/runtime/", "tests/", "actors/rpc/transport/peer_link_actor", "actors/rpc/consul/inbound/", "actors/rpc/admission/",
+      "actors/rpc/router/held_lists", "actors/blocking_query/list_cache", "actors/agent/watches/", "gateway/http/agent/serve_",
+      "gateway/http/streams/", "gateway/http/proxy_config/serve_", "deploy/agent/node/node_seen_state"),
+     "an actor's timers are its base's: after(), every() and timer"),
+    (r"SubscribeToLeadership", ("actors/runtime/", "actors/raft_peer/", "bench/", "tests/"), "the base tracks it: on_leadership()"),
+    (r"(pause|retry|backoff|delay)[\w.]* \* 2\b|\b2 \* [\w.>-]*(pause|retry|backoff|delay)",
+     ("actors/runtime/", "bench/", "tests/", "actors/mesh/mesh_proxy/balancer_core", "actors/net/client_hello"),
+     "a growing pause comes from actors/runtime/backoff.hpp"),
     (r"caf/all\.hpp", (), "it makes every file slow to compile"),
 ]
-# What an actor begins with; metered_actor does it for its own.
-BEGINS_AN_ACTOR = re.compile(r"\bspawn(<caf::[^>]*>)?\(|caf::event_based_actor\(config\)")
+PROCESS_WIDE = re.compile(r"\bprocess_(metrics|conditions)\(\)")
 FOREIGN = [
     # (folder, what it never includes)
     ("messages/", r"<(caf|boost|lmdb)"),
@@ -81,6 +95,8 @@ def include_faults(name, text):
         yield f"{name}: CAF and Beast in one file take half a minute to compile"
     if re.search(r"_core\.(hpp|cpp)$", name) and re.search(r"<(caf|boost|spdlog|thread|mutex)", text):
         yield f"{name}: a core is pure"
+    if re.search(r"_core\.(hpp|cpp)$", name) and "node_context" in text:
+        yield f"{name}: a core never sees the node_context"
     for folder, pattern in FOREIGN:
         if name.startswith(folder) and (found := re.search(r"#include " + pattern + ".*", text)):
             yield f"{name}: {found.group(0)}: not in {folder}"
@@ -98,15 +114,17 @@ def faults():
         visible = not path.name.startswith(".") and not path.name.startswith("build")
         if visible and path.name not in AT_ROOT:
             yield f"{path.name}: not at the root"
+    example = (ROOT / "actors/README.md").read_text().split("```cpp\n")[1].split("```")[0]
+    if example not in (ROOT / EXAMPLE_TEST).read_text():
+        yield f"actors/README.md: its example differs from {EXAMPLE_TEST}"
     for name in source_files("cpp"):
         text = (ROOT / name).read_text()
         yield from include_faults(name, text)
         for pattern, where, why in BANNED:
             if not name.startswith(tuple(where) or ("\0",)) and (found := re.search(pattern, text)):
                 yield f"{name}: {found.group(0)}: {why}"
-        if name.endswith(".cpp") and BEGINS_AN_ACTOR.search(text) and "exceptions_are_fatal(" not in text \
-                and not name.startswith(("tests/", "bench/")):
-            yield f"{name}: an actor says exceptions_are_fatal() first"
+        if re.fullmatch(r"(actors|gateway|deploy)/.*_actor\.[ch]pp", name) and (found := PROCESS_WIDE.search(text)):
+            yield f"{name}: {found.group(0)}: an actor takes it from its node_context"
         if text.count("\n") > FILE_LINES_MAX:
             yield f"{name}: {text.count(chr(10))} lines: a concern that has become two"
 
