@@ -6,7 +6,9 @@
 #include <fmt/core.h>
 
 #include "actors/acl/state_access.hpp"
+#include "actors/agent/registry/local_registry_actor.hpp"
 #include "actors/assembly/readers.hpp"
+#include "actors/authorization/own_request.hpp"
 #include "actors/rpc/transport/peer_links_actor.hpp"
 #include "actors/runtime/outside.hpp"
 #include "actors/session/session_keeper_actor.hpp"
@@ -49,8 +51,8 @@ agent::agent(universe& world, network& net, host at, std::filesystem::path data)
     start_raft();
   start_routers();
   start_links(net);
-  others_.push_back(running.actors().spawn([] { return caf::behavior([](caf::unit_t) {}); }));
-  caller_ = caf::actor_cast<caf::event_based_actor*>(others_.back());
+  caller_ = caf::actor_cast<caf::event_based_actor*>(
+      node_.own(running.actors().spawn([] { return caf::behavior([](caf::unit_t) {}); })));
   running.run();
 }
 
@@ -105,10 +107,8 @@ void agent::start_raft() {
   needs.options.heartbeat_interval = 50ms;
   needs.options.election_timeout_min = 500ms;
   needs.options.election_timeout_max = 1s;
-
   needs.access_changed = [access] { access->changed(); };
   needs.send_to_server = actors::link::raft_sender(links_);
-
   needs.identity = opened.identity;
   if (opened.is_new)
     needs.identity.id = at_ == remote ? 2 : 1;
@@ -122,24 +122,29 @@ void agent::start_raft() {
   node_.state_machine = raft_.state_machine;
 }
 
+actors::router::router_needs agent::router_needs() const {
+  actors::router::router_needs needs;
+  needs.others.find = [this](const std::string& id) {
+    const auto found = links_->find({id});
+    return found ? std::optional(found->router) : std::nullopt;
+  };
+  needs.others.ids = [this] {
+    auto all = at_ == remote ? std::vector<std::string>() : servers_of_dc1();
+    std::erase(all, name_of(at_));
+    return all;
+  };
+  if (at_ == remote)
+    needs.others.of = [](const std::string&) { return std::optional(servers_of_dc1()); };
+  return needs;
+}
+
 void agent::start_routers() {
   if (is_server())
     actors::session::start(node_, {.ttl_min = 1s, .threads = &running});
   for (std::size_t i = 0; i < process::io_threads; ++i) {
-    actors::router::router_needs needs;
+    auto needs = router_needs();
     needs.handlers = handlers_[i];
 
-    needs.others.find = [this](const std::string& id) {
-      const auto found = links_->find({id});
-      return found ? std::optional(found->router) : std::nullopt;
-    };
-    needs.others.ids = [this] {
-      auto all = at_ == remote ? std::vector<std::string>() : servers_of_dc1();
-      std::erase(all, name_of(at_));
-      return all;
-    };
-    if (at_ == remote)
-      needs.others.of = [](const std::string&) { return std::optional(servers_of_dc1()); };
     if (is_server()) {
       needs.searches_for_relays = i == 0;
       start_readers(running.thread(i), needs);
@@ -158,6 +163,26 @@ void agent::start_readers(actors::io_thread& home, actors::router::router_needs&
   needs.state_reader = readers.state_reader;
   routers_.push_back(actors::router::start(node_.on(home), needs));
   readers.attach(routers_.back());
+}
+
+void agent::start_registry(const std::string& token) {
+  auto node = node_;
+  node.pool_members = [] { return hosts; };
+  node.waiting_router = routers_.front();
+  if (!is_server()) {
+    auto needs = router_needs();
+    needs.agent_token = [token] { return token; };
+    node.waiting_router = actors::router::start(node_.on(running.thread(0)), std::move(needs));
+  }
+  actors::local_registry_settings settings;
+  settings.node.set_node(name_of(at_));
+  settings.node.set_address("192.0.2.1");
+  settings.node.set_datacenter(datacenter());
+  settings.own_thread = false;
+  // Short enough for several comparisons in a run.
+  settings.anti_entropy = {.interval = 3s, .retry_max = 1s};
+  registry_ = actors::start_local_registry(node, std::move(settings));
+  change_registry(actors::as_this_node<messages::ConfiguredDefinitions>(), [](bool) {});
 }
 
 void agent::start_links(network& net) {

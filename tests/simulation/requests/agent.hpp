@@ -1,5 +1,6 @@
-// One run of an agent: the real routers and links, and on a server the readers, Raft, sessions,
-// ACLs and LMDB. They are put together as deploy/agent/node does. Membership is fixed.
+// One run of an agent: the real routers, links and local registry, and on a server the readers,
+// Raft, sessions, ACLs and LMDB. Each is started by the function that the agent calls. Membership
+// is fixed.
 #pragma once
 
 #include <filesystem>
@@ -11,11 +12,13 @@
 
 #include <caf/event_based_actor.hpp>
 
+#include "actors/agent/interface.hpp"
 #include "actors/raft_peer/raft_group.hpp"
 #include "actors/rpc/router/router_actor.hpp"
 #include "actors/rpc/transport/link_directory.hpp"
 #include "actors/runtime/errors.hpp"
 #include "actors/runtime/node_context.hpp"
+#include "messages/error_reason.hpp"
 #include "tests/simulation/requests/network.hpp"
 
 namespace troupe::simulation {
@@ -41,6 +44,23 @@ class agent {
     world_.after({}, [this] { running.run(); });
   }
   void cancel(std::size_t router, std::uint64_t ticket);
+  // `token` becomes the agent's own.
+  void start_registry(const std::string& token);
+  // `then` is told whether the registry accepted it. Whatever the faults, only a server that cannot
+  // resolve tokens yet may refuse.
+  template <class Request, class Then>
+  void change_registry(Request change, Then then) {
+    caller_->context(nullptr);  // that of its last run is gone
+    caller_->request(registry_, caf::infinite, std::move(change))
+        .then([then](const messages::Done&) { then(true); },
+              [this, then](const caf::error& why) {
+                if (!is_server() ||
+                    actors::from_caf(why).reason != messages::error_reason::state_incomplete)
+                  world_.fail("the local registry refused a change: " + actors::text_of(why));
+                then(false);
+              });
+    world_.after({}, [this] { running.run(); });
+  }
   const std::filesystem::path& data() const { return data_; }
 
   process running;
@@ -52,6 +72,7 @@ class agent {
   std::string datacenter() const { return at_ == remote ? "dc2" : "dc1"; }
   void fill_context();
   void start_raft();
+  actors::router::router_needs router_needs() const;
   void start_routers();
   void start_readers(actors::io_thread& home, actors::router::router_needs& needs);
   void start_links(network& net);
@@ -70,7 +91,7 @@ class agent {
   actors::supervisor supervisor_;
   actors::node_context node_;
   std::vector<actors::router_actor> routers_;
-  std::vector<caf::actor> others_;  // which would exit without a reference
+  actors::local_registry_actor registry_;
   caf::event_based_actor* caller_ = nullptr;
 };
 

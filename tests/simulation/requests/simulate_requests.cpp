@@ -11,6 +11,7 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
+#include "tests/simulation/requests/registrations.hpp"
 #include "tests/simulation/requests/workload.hpp"
 
 namespace troupe::simulation {
@@ -77,6 +78,7 @@ void add_random_fault(universe& world, cluster& agents) {
   universe world(seed, is_verbose);
   cluster agents(world, folder);
   workload clients(world, agents);
+  registrations services(world, agents, clients.secret());
   wait(world, between(world.random(), 1s, 2s));
   cut_by_seed(world, agents, seed);
   endure(world);
@@ -96,6 +98,7 @@ void add_random_fault(universe& world, cluster& agents) {
     wait(world, between(world.random(), 500ms, 4s));
   }
   clients.finish();
+  services.finish();
   fmt::print("seed {} passed: {} requests judged, trace {:016x}\n", seed, clients.judged(),
              world.digest());
   (void)std::fflush(stdout);

@@ -145,7 +145,8 @@ void workload::set_up() {
   policy.set_create(true);
   policy.mutable_policy()->set_name("application");
   policy.mutable_policy()->set_rules(
-      R"(key_prefix "" { policy = "write" } session_prefix "" { policy = "write" })");
+      R"(key_prefix "" { policy = "write" } session_prefix "" { policy = "write" } )"
+      R"(node_prefix "" { policy = "write" } service_prefix "" { policy = "write" })");
   policy_ = await(write).acl().policy().id();
   secret_ = await(create_token(policy_)).acl().token().secret_id();
   write.mutable_command()->mutable_register_()->set_node("node");

@@ -23,6 +23,7 @@ class workload {
   void finish();
   // Requests and watches that had to succeed while a fault lasted, or after it.
   std::uint64_t judged() const { return judged_; }
+  const std::string& secret() const { return secret_; }
 
  private:
   struct call {
