@@ -19,7 +19,7 @@ import uuid
 
 import pytest
 
-from support.agent import BINARY, wait_for
+from support.agent import BINARY, TIMEOUT_FACTOR, wait_for
 from support.ports import free_port
 
 
@@ -279,7 +279,7 @@ def test_an_answer_that_is_not_fetched_in_time_is_given_up(agents):
         agent.put(f"/v1/kv/large/{n}", "x" * 500_000)
     with socket.socket() as client:
         client.setsockopt(socket.SOL_SOCKET, socket.SO_RCVBUF, 4096)
-        client.settimeout(10)
+        client.settimeout(10 * TIMEOUT_FACTOR)
         client.connect(("127.0.0.1", agent.port))
         client.sendall(b"GET /v1/kv/large?recurse HTTP/1.1\r\n\r\n")
         client.recv(1, socket.MSG_PEEK)  # the timeout starts when the response is ready
