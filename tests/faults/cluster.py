@@ -1,4 +1,5 @@
 """A datacenter of real processes: a network namespace for every node, all joined by one switch."""
+import contextlib
 import http.client
 import json
 import os
@@ -183,7 +184,12 @@ class node:
         return int(line.split()[1])
 
     def descriptors(self):
-        return len(os.listdir(f"/proc/{self.process.pid}/fd"))
+        """Beyond one for each segment of the log, whose number depends on how fast the load wrote. A deleted segment counts."""
+        targets = []
+        for entry in os.scandir(f"/proc/{self.process.pid}/fd"):
+            with contextlib.suppress(FileNotFoundError):  # closed meanwhile
+                targets.append(os.readlink(entry))
+        return len(targets) - len({target for target in targets if target.endswith(".segment")})
 
     def close(self):
         self.is_running = False

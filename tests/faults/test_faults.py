@@ -15,7 +15,7 @@ pytestmark = pytest.mark.safety
 # What an agent under this load may have: about three times what it has.
 RESIDENT_KB_MAX = 150_000
 ANONYMOUS_KB_MAX = 80_000
-DESCRIPTORS_MAX = 90
+DESCRIPTORS_MAX = 79  # a server has about 57
 
 
 @contextlib.contextmanager
