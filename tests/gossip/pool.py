@@ -7,6 +7,7 @@ import pathlib
 import random
 import shutil
 import signal
+import socket
 import subprocess
 import tempfile
 import threading
@@ -110,7 +111,18 @@ class serf_member(member):
         if rejoin:
             command.append("-rejoin")
         self.process = subprocess.Popen(command, stdout=open(self.home / "log", "ab"), stderr=subprocess.STDOUT)
-        wait_for(lambda: self.statuses().get(self.name) == "alive", what=f"{self.name} to answer")
+        wait_for(lambda: self.process.poll() is not None or self.statuses().get(self.name) == "alive", what=f"{self.name} to answer")
+        assert self.process.poll() is None, self.log_text()
+
+    def kill(self):
+        """A handler that it was starting holds its sockets until the exec."""
+        super().kill()
+        wait_for(self.is_port_released, what=f"the port of {self.name} to be free")
+
+    def is_port_released(self):
+        with socket.socket(type=socket.SOCK_DGRAM) as packets:
+            packets.bind((self.address, self.port))
+        return True
 
     def run(self, *arguments, ok=True):
         done = subprocess.run(["serf", arguments[0], f"-rpc-addr={self.rpc}", *arguments[1:]],
