@@ -6,12 +6,12 @@
 #include <caf/actor_clock.hpp>
 
 #include "actors/authorization/authorize.hpp"
-#include "actors/authorization/own_request.hpp"
 #include "actors/cluster_view/reaped_instance.hpp"
 #include "actors/cluster_view/state_changes.hpp"
 #include "actors/external_check/condition_kinds.hpp"
 #include "actors/external_check/coordinator_core.hpp"
 #include "actors/external_check/requests.hpp"
+#include "actors/rpc/leader_proposal.hpp"
 #include "actors/rpc/writes.hpp"
 #include "actors/runtime/actor_state.hpp"
 #include "actors/runtime/errors.hpp"
@@ -148,7 +148,7 @@ class coordinator_state : public actor_state<check_coordinator_actor> {
   void write(m::Txn writes) {
     if (writes.ops().empty())
       return;
-    auto proposal = as_this_node<m::Propose>();
+    auto proposal = leader_proposal(self_->term());
     *proposal.mutable_command()->mutable_txn() = writes;
     // The response may overtake the change set.
     for (const auto& operation : writes.ops()) {

@@ -11,6 +11,7 @@
 #include "actors/replication/requests.hpp"
 #include "actors/rpc/consul/exchange.hpp"
 #include "actors/rpc/freshness.hpp"
+#include "actors/rpc/leader_proposal.hpp"
 #include "actors/rpc/query_time.hpp"
 #include "actors/rpc/writes.hpp"
 #include "actors/runtime/actor_state.hpp"
@@ -225,6 +226,8 @@ void replicator::write_more() {
   for (; !writes_.empty() && writes_in_flight_ < writes_in_flight_max; writes_.pop_front()) {
     ++writes_in_flight_;
     auto proposal = as_server<m::Propose>(settings_.destination);
+    if (settings_.destination == own_node().datacenter)
+      proposal = leader_proposal(self_->term(), std::move(proposal));
     *proposal.mutable_command() = std::move(writes_.front());
     ask(std::move(proposal), [this](const m::CommandResult& result) {
       if (!result.error().empty())

@@ -9,8 +9,8 @@
 
 #include <caf/actor_clock.hpp>
 
-#include "actors/authorization/own_request.hpp"
 #include "actors/cluster_view/state_changes.hpp"
+#include "actors/rpc/leader_proposal.hpp"
 #include "actors/rpc/writes.hpp"
 #include "actors/runtime/actor_state.hpp"
 #include "actors/runtime/errors.hpp"
@@ -271,11 +271,10 @@ class session_keeper_state : public actor_state<session_keeper_actor> {
   }
 
   void destroy(const std::string& id) {
-    auto proposal = as_this_node<m::Propose>();
+    auto proposal = leader_proposal(self_->term());  // another leader may have renewed it since
     auto& command = *proposal.mutable_command()->mutable_session_destroy();
     command.set_id(id);
     command.set_is_expired(true);
-    proposal.set_only_in_term(self_->term());  // another leader may have renewed it since
     self_->request(node_.raft_peer, node_.hold_timeout + answer_margin, std::move(proposal))
         .then(
             [this, id, since = now()](const m::CommandResult&) {

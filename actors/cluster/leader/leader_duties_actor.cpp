@@ -17,6 +17,7 @@
 #include "actors/config_entry/requests.hpp"
 #include "actors/mesh/ca/requests.hpp"
 #include "actors/mesh/ca/root_review.hpp"
+#include "actors/rpc/leader_proposal.hpp"
 #include "actors/rpc/writes.hpp"
 #include "actors/runtime/actor_state.hpp"
 #include "actors/runtime/backoff.hpp"
@@ -180,7 +181,7 @@ class leader_duties_state : public actor_state<leader_duties_actor> {
 
   template <class Then, class Otherwise>
   void propose(m::Command command, Then then, Otherwise otherwise) {
-    m::Propose proposal;
+    auto proposal = leader_proposal(self_->term());
     *proposal.mutable_command() = std::move(command);
     ask<m::CommandResult>(
         node_.router, std::move(proposal),

@@ -5,9 +5,9 @@
 
 #include <caf/actor_clock.hpp>
 
-#include "actors/authorization/own_request.hpp"
 #include "actors/cluster_view/state_changes.hpp"
 #include "actors/gossip_member/exclusion/verdict_core.hpp"
+#include "actors/rpc/leader_proposal.hpp"
 #include "actors/rpc/writes.hpp"
 #include "actors/runtime/actor_state.hpp"
 #include "actors/runtime/errors.hpp"
@@ -222,7 +222,7 @@ class node_excluder_state : public actor_state<node_excluder_actor> {
       if (const auto& check = each.check().check(); each.check().verb() == "cas")
         added.push_back(storage::check_table::key(check.node(), check.check_id()));
     }
-    auto proposal = as_this_node<m::Propose>();
+    auto proposal = leader_proposal(self_->term());
     *proposal.mutable_command()->mutable_txn() = std::move(changes);
     send_to_raft<m::CommandResult>(
         std::move(proposal), [this, added = std::move(added)](const auto& outcome) {

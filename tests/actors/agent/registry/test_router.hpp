@@ -36,6 +36,7 @@ struct router_script {
   std::string refused_service;  // for what it is
   int refusals = 0;
   std::vector<m::Command> proposed;
+  m::Propose last_proposal;
   std::vector<open_config_query> config_queries;  // for the test to answer
   // A promise is delivered by its own actor: the router runs this on a tick_atom.
   std::function<void()> on_tick;
@@ -83,6 +84,7 @@ inline actors::router_actor spawn_test_router(caf::actor_system& system, router_
             return actors::to_caf({m::errc::bad_request, "no such service"});
           }
           script.proposed.push_back(proposal.command());
+          script.last_proposal = proposal;
           m::CommandResult done;
           done.set_index(script.proposed.size());
           return done;

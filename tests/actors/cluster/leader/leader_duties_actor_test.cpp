@@ -150,6 +150,14 @@ TEST_F(leader_duties_test, a_failed_update_is_retried_with_backoff_and_delays_no
   EXPECT_EQ(script.proposed[1].register_().node(), "n1");
 }
 
+TEST_F(leader_duties_test, a_member_update_is_bound_to_its_term_and_is_not_forwarded) {
+  leads(true, 7);
+  hears(m::MemberEvent::JOINED, "c1");
+  EXPECT_EQ(script.last_proposal.command().register_().node(), "c1");
+  EXPECT_EQ(script.last_proposal.only_in_term(), 7U);
+  EXPECT_TRUE(script.last_proposal.context().to_leader());
+}
+
 TEST_F(leader_duties_test, members_are_looked_at_every_minute) {
   script.roots.set_active_root_id("aa:bb");  // a missing root would be proposed again too
   leads(true);
