@@ -27,6 +27,7 @@ struct check_result {
   // Of a watch's handler that failed. Unlike the output, it quotes no URL, body or printed text.
   std::string cause = {};
   bool cannot_start = false;
+  bool lacks_program = false;  // a shell found no program, or could not run it
 
   // As a check shows it.
   bool operator==(const check_result& other) const {

@@ -216,9 +216,15 @@ constexpr std::pair<std::string_view, std::string_view> remedies[] = {
     {"tls",
      "Compare the TLS settings, CA and clock of this agent and the servers. See "
      "recovery.md#expired-certificates."},
+    {"watch",
+     "Fix what the cause names. The watch is retried within 3 minutes, or at once by `troupe "
+     "reload` on the node. See http-api.md#watches."},
     {"watch_handler",
-     "Fix the handler. It is not retried, but runs at the next change; this warning ends when it "
-     "succeeds, or after an hour. See http-api.md#watches."},
+     "Fix the handler, then run `troupe reload` on the node. Otherwise it is not retried until the "
+     "next change. See http-api.md#watches."},
+    {"retry_join",
+     "Check the addresses in retry_join or retry_join_wan, and the path to their gossip port. See "
+     "troubleshooting.md#a-node-does-not-join."},
 };
 
 std::string printable(std::string_view text) {

@@ -75,9 +75,9 @@ void actor_services::repeat(std::chrono::nanoseconds period, std::function<void(
 }
 
 void actor_services::retry(std::string task, backoff pauses,
-                           std::function<void(attempt_done)> attempt) {
-  run_attempt(std::make_shared<retry_loop>(
-      retry_loop{std::move(task), pauses, std::move(attempt), failure_streak(*node_.conditions)}));
+                           std::function<void(attempt_done)> attempt, task_options options) {
+  run_attempt(std::make_shared<retry_loop>(retry_loop{std::move(task), pauses, std::move(attempt),
+                                                      failure_streak(*node_.conditions, options)}));
 }
 
 void actor_services::run_attempt(const std::shared_ptr<retry_loop>& loop) {

@@ -39,7 +39,8 @@ class actor_services {
   void every(std::chrono::nanoseconds period, std::function<void()> work);
   // Runs `attempt` now, and again after each failure. From the second failure until the success,
   // `task` is a condition.
-  void retry(std::string task, backoff pauses, std::function<void(attempt_done)> attempt);
+  void retry(std::string task, backoff pauses, std::function<void(attempt_done)> attempt,
+             task_options options = {});
 
   // After the messages that are already in the mailbox.
   void post(std::function<void()> work);

@@ -133,7 +133,7 @@ class http_handler final : public probe {
     if (follow_redirect(*outcome))
       return send();
     finish({outcome->status / 100 == 2 ? check_status::passing : check_status::critical,
-            fmt::format("HTTP {} {}: {} Output: {}", call_.method(), without_password(call_.http()),
+            fmt::format("HTTP {} {}: {} Output: {}", call_.method(), origin(),
                         outcome->header(http_client::status_line_key), output_->text()),
             false, fmt::format("{} responded with status {}", origin(), outcome->status)});
   }
@@ -165,20 +165,14 @@ class http_handler final : public probe {
     });
   }
 
-  // Go's url.Error: `Post "http://x/": why`.
   void fail(const std::string& why) {
-    const auto& method = call_.method();
-    const auto operation = method.empty() ? method : method.front() + folded(method.substr(1));
-    finish({check_status::critical,
-            fmt::format("{} \"{}\": {}", operation, without_password(call_.http()), why), false,
-            url_.host.empty() ? "its URL is invalid" : fmt::format("{}: {}", origin(), why),
-            url_.host.empty()});
+    const bool is_invalid = url_.host.empty();  // then `why` may quote it
+    finish({.output = {},
+            .cause = is_invalid ? "its URL is invalid" : fmt::format("{}: {}", origin(), why),
+            .cannot_start = is_invalid});
   }
 
-  // The rest of a URL may be a secret, as with many webhooks.
-  std::string origin() const {
-    return url_.scheme + "://" + messages::host_port(url_.host, url_.port);
-  }
+  std::string origin() const { return origin_of(url_); }
 
   // The callback may destroy this object.
   void finish(check_result result) { std::exchange(done_, nullptr)(std::move(result)); }
@@ -197,6 +191,10 @@ class http_handler final : public probe {
 };
 
 }  // namespace
+
+std::string origin_of(const target_url& url) {
+  return url.scheme + "://" + messages::host_port(url.host, url.port);
+}
 
 std::unique_ptr<probe> make_http_handler(messages::CheckDefinition call,
                                          probe_environment& environment) {

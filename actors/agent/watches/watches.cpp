@@ -2,10 +2,12 @@
 
 #include <algorithm>
 #include <future>
+#include <optional>
 #include <utility>
 
 #include <google/protobuf/util/message_differencer.h>
 
+#include "actors/agent/watches/http_handler.hpp"
 #include "actors/agent/watches/watch_handler.hpp"
 #include "actors/runtime/io_thread.hpp"
 #include "actors/system/target_url.hpp"
@@ -28,7 +30,7 @@ class watches::watch : public std::enable_shared_from_this<watch> {
         home_(node.thread),
         environment_(&environment),
         conditions_(node.conditions),
-        request_failures_(*node.conditions) {}
+        request_failures_(*node.conditions, {.remedy = "watch"}) {}
 
   bool is_of(const watch_plan& plan) const {
     return google::protobuf::util::MessageDifferencer::Equals(plan.source, plan_.source);
@@ -39,13 +41,23 @@ class watches::watch : public std::enable_shared_from_this<watch> {
     ask();
   }
 
+  // For a reload, after which an operator expects a fix to show.
+  void retry_failure() {
+    if (is_handling_ || (!undelivered_ && request_failures_.count() == 0))
+      return;
+    ++turn_;
+    request_.reset();
+    pause_ = {};
+    undelivered_ ? handle(*undelivered_) : ask();
+  }
+
  private:
   void ask() {
     // Later: the answer may come while the request is still being made.
     request_ = ask_(core_.target(), plan_.token,
-                    [weak = weak_from_this(), home = home_](watch_answer answer) {
-                      home->post([weak, answer = std::move(answer)]() mutable {
-                        if (const auto self = weak.lock())
+                    [weak = weak_from_this(), home = home_, turn = turn_](watch_answer answer) {
+                      home->post([weak, turn, answer = std::move(answer)]() mutable {
+                        if (const auto self = weak.lock(); self && self->turn_ == turn)
                           self->on_answer(std::move(answer));
                       });
                     });
@@ -63,7 +75,12 @@ class watches::watch : public std::enable_shared_from_this<watch> {
       request_failures_.on_success();
     if (!step.news)
       return pause();
-    handler_ = call_of(plan_.handler, *step.news, *environment_);
+    handle(undelivered_.emplace(*std::move(step.news)));
+  }
+
+  void handle(const watch_news& news) {
+    is_handling_ = true;
+    handler_ = call_of(plan_.handler, news, *environment_);
     handler_->start([weak = weak_from_this()](const check_result& outcome) {
       if (const auto self = weak.lock())
         self->on_handled(outcome);
@@ -71,29 +88,42 @@ class watches::watch : public std::enable_shared_from_this<watch> {
   }
 
   void on_handled(const check_result& outcome) {
-    const bool is_script = plan_.handler.http().empty();
-    const auto handler = is_script ? plan_.handler.args(0) : without_password(plan_.handler.http());
+    is_handling_ = false;
     if (outcome.status == check_status::passing) {
-      log::debug("agent: watch handler output: watch_handler={} output={}", handler,
+      log::debug("agent: watch handler output: watch_handler={} output={}", handler_name(),
                  outcome.output);
+      undelivered_.reset();
       handler_failures_ = 0;
       handler_condition_.reset();
-      return pause();
+    } else {
+      report_failure(outcome);
     }
-    const bool has_printed = is_script && !outcome.cannot_start && !outcome.output.empty();
-    log::error("agent: Failed to run watch handler: watch_handler={} error={}{}", handler,
-               is_script ? outcome.cause : outcome.output,
-               has_printed ? " output=" + outcome.output : "");
-    // One failure is common while a host starts, but a program that is missing stays so.
-    if (++handler_failures_ > 1 || outcome.cannot_start)
-      handler_condition_ = conditions_->hold(
-          {{.kind = condition_kinds::task,
-            .subject = "The handler of the " + subject(),
-            .title = "The handler of the " + subject() + " keeps failing on {node}",
-            .cause = outcome.cause,
-            .remedy = "watch_handler"}},
-          handler_warning_lifetime);
     pause();
+  }
+
+  void report_failure(const check_result& outcome) {
+    const bool has_printed = !outcome.cannot_start && !outcome.output.empty();
+    log::error("agent: Failed to run watch handler: watch_handler={} error={}{}", handler_name(),
+               outcome.cause, has_printed ? " output=" + outcome.output : "");
+    // One failure is common while a host starts, but a program that is missing stays so.
+    if (++handler_failures_ == 1 && !outcome.cannot_start && !outcome.lacks_program)
+      return;
+    const auto name = "The handler of the " + subject();
+    const bool names_handler = outcome.cannot_start || !plan_.handler.http().empty();
+    handler_condition_ = conditions_->hold(
+        {{.kind = condition_kinds::task,
+          .subject = name + " " + handler_name(),
+          .title = name + " keeps failing on {node}",
+          .cause = names_handler ? outcome.cause : handler_name() + ": " + outcome.cause,
+          .remedy = "watch_handler"}},
+        handler_warning_lifetime);
+  }
+
+  std::string handler_name() const {
+    if (plan_.handler.http().empty())
+      return plan_.handler.args(0);
+    const auto url = parse_target_url(plan_.handler.http());
+    return url ? origin_of(*url) : "http";
   }
 
   // Such as `key watch "app/limit"`.
@@ -110,8 +140,8 @@ class watches::watch : public std::enable_shared_from_this<watch> {
   void pause() {
     if (pause_.count() == 0)
       return ask();
-    home_->post_after(pause_, [weak = weak_from_this()] {
-      if (const auto self = weak.lock())
+    home_->post_after(pause_, [weak = weak_from_this(), turn = turn_] {
+      if (const auto self = weak.lock(); self && self->turn_ == turn)
         self->ask();
     });
   }
@@ -127,7 +157,10 @@ class watches::watch : public std::enable_shared_from_this<watch> {
   ask_function ask_;
   std::shared_ptr<void> request_;
   std::unique_ptr<probe> handler_;
+  bool is_handling_ = false;
+  std::optional<watch_news> undelivered_;  // until the handler has succeeded with it
   std::chrono::seconds pause_{0};
+  std::uint64_t turn_ = 0;  // an earlier one's response or pause is dropped
 };
 
 // On the io_thread.
@@ -145,6 +178,7 @@ struct watches::parts {
       });
       if (kept != all.end()) {
         next.push_back(std::exchange(*kept, nullptr));
+        next.back()->retry_failure();
         continue;
       }
       next.push_back(std::make_shared<watch>(std::move(plan), node, environment));

@@ -76,7 +76,10 @@ class script_probe::execution : public std::enable_shared_from_this<execution> {
     const auto status = code == 0   ? check_status::passing
                         : code == 1 ? check_status::warning
                                     : check_status::critical;
-    tell({.status = status, .output = output_text(), .cause = fmt::format("exit status {}", code)});
+    tell({.status = status,
+          .output = output_text(),
+          .cause = fmt::format("exit status {}", code),
+          .lacks_program = code == 126 || code == 127});
   }
 
   std::string output_text() {

@@ -148,7 +148,8 @@ class joining : public actors::actor_state<caf::actor> {
                  [this](actors::attempt_done done) {
                    done_ = std::move(done);
                    attempt();
-                 });
+                 },
+                 {.remedy = "retry_join", .needs_servers = has_joined_});
   }
 
   void attempt() {

@@ -113,7 +113,7 @@ def test_a_handler_follows_redirects_on_its_host_only(agents):
 
     with serving(to(307, "/b"), to(302, "c"), to(301, "http://localhost/d")) as (port, requests):
         agent = watching(agents, f"http://me:secret@127.0.0.1:{port}/a", header={"X-Own": ["1", "2"], "Host": ["front"]})
-        logs(agent, f"HTTP POST http://me:***@127.0.0.1:{port}/a: 301 Moved")
+        logs(agent, f"HTTP POST http://127.0.0.1:{port}: 301 Moved")
     assert [(line.split()[:2], bool(body)) for line, _, body in requests] == [
         (["POST", "/a"], True),
         (["POST", "/b"], True),
