@@ -49,7 +49,12 @@ def test_a_watch_whose_token_does_not_exist(agents):
 
 
 @pytest.mark.parametrize(
-    ("body", "cause"), [(None, "no such file"), ("exit 3", "exit status 3"), ("echo private; exit 1", "exit status 1")]
+    ("body", "cause"),
+    [
+        pytest.param(None, "no such file", marks=pytest.mark.no_sanitizer("TSan hides the error of a failed exec", only="thread")),
+        ("exit 3", "exit status 3"),
+        ("echo private; exit 1", "exit status 1"),
+    ],
 )
 def test_a_script_that_keeps_failing(agents, tmp_path, body, cause):
     script = tmp_path / "handler"
