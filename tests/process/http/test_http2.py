@@ -24,8 +24,8 @@ BATCH = 30  # more blocking queries than a server has of its own
 LARGE = random.Random(1).randbytes(500_000)
 
 
-def blocking(node):
-    return "/v1/kv/absent?index=" + node.get("/v1/kv/absent").headers["x-consul-index"]
+def blocking(node, path="/v1/kv/absent"):
+    return f"{path}?index=" + node.get("/v1/kv/absent").headers["x-consul-index"]
 
 
 def settings(ca, **more):
@@ -124,11 +124,12 @@ def test_only_complete_bodies_are_written(client):
 def test_a_reset_or_disconnect_cancels_the_query_and_is_audited(node, ca, client):
     def statuses():
         lines = [json.loads(each) for each in (ca.folder / "audit.json").read_text().split("\n")[:-1]]
-        return [each["status"] for each in lines if each["source"] == source and each["resource"]["path"] == "/v1/kv/absent"]
+        return [each["status"] for each in lines if each["resource"]["path"] == path and each["source"] == source]
 
-    source = f"127.0.0.1:{client.socket.getsockname()[1]}"
-    assert client.call("GET", "/v1/kv/absent").status == 404
-    streams = [client.start("GET", blocking(node)) for _ in range(2 * BATCH)]
+    # A key of its own: a connection to the HTTP port can have the same source port.
+    path, source = "/v1/kv/audited", f"127.0.0.1:{client.socket.getsockname()[1]}"
+    assert client.call("GET", path).status == 404
+    streams = [client.start("GET", blocking(node, path)) for _ in range(2 * BATCH)]
     wait_for_blocking_queries(node, 2 * BATCH)
     for stream in streams[::2]:
         client.cancel(stream)
