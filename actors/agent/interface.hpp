@@ -40,7 +40,7 @@ using local_registry_actor = caf::typed_actor<
 // machine under it.
 using agent_self_actor =
     caf::typed_actor<caf::replies_to<m::AgentSelfQuery>::with<m::AgentSelf>,
-                     caf::replies_to<m::MembersQuery>::with<m::Members>,
+                     caf::replies_to<m::MembersQuery>::with<m::MembersJson>,
                      caf::replies_to<m::AgentMetricsQuery>::with<m::AgentMetrics>,
                      caf::replies_to<m::AgentHostQuery>::with<m::AgentHost>>;
 

@@ -30,6 +30,7 @@ void seen_state::reset(const std::string& datacenter, const leadership* own_serv
   election_wait_ = election_wait;
   settings_ = own;
   has_heard_ = false;
+  sources_.clear();
   unix_offset_ = std::chrono::nanoseconds(unix_now_ns()) - clock::now().time_since_epoch();
   shown_index_ = relayed_index_ = 0;
   own_server_ = own_server;
@@ -65,7 +66,7 @@ history::history_core& seen_state::core_of(const std::string& datacenter) {
 }
 
 void seen_state::note(const std::string& datacenter, const messages::ServerState& state,
-                      std::chrono::nanoseconds next_within, clock::time_point now) {
+                      const std::string& server, clock::time_point now) {
   const auto report = report_of(state);
   const std::lock_guard lock(mutex_);
   const bool is_own = datacenter == datacenter_;
@@ -79,15 +80,45 @@ void seen_state::note(const std::string& datacenter, const messages::ServerState
   // Servers up to 0.11.0 send no state.
   const bool is_followed =
       report.of == core.known().followed || (report.of.cluster == 0 && report.claim == 0);
-  if (!is_own || !report.is_complete || !is_followed)
+  if (!is_own)
     return;
+  if (!report.is_complete || !is_followed) {
+    if (sources_.erase(server) > 0)
+      update_validity(now);
+    return;
+  }
   if (report.log.index == 0 || report.log == core.known().log)
     shown_index_ = state.shown_index();
   const auto current_at = now - report.lag;
-  if (!std::exchange(has_heard_, true) || current_at > current_at_.load()) {
+  if (!std::exchange(has_heard_, true) || current_at > current_at_.load())
     current_at_ = current_at;
-    current_until_ = current_at + messages::limits::outdated_after + next_within;
-  }
+  sources_.insert_or_assign(server,
+                            source{current_at, current_at + messages::limits::outdated_after});
+  update_validity(now);
+}
+
+void seen_state::expect_report(const std::string& server, std::chrono::nanoseconds pause,
+                               clock::time_point now) {
+  // The usual validity has one half for a pause, and one for the response.
+  constexpr auto half = std::chrono::nanoseconds{messages::limits::outdated_after} / 2;
+  const auto valid_for = std::max(pause, half) + half;
+  const std::lock_guard lock(mutex_);
+  const auto found = sources_.find(server);
+  if (found == sources_.end())
+    return;
+  auto& from = found->second;
+  from.valid_until = std::exchange(from.is_new, false)
+                         ? from.current_at + valid_for
+                         : std::min(from.valid_until, now + valid_for);
+  update_validity(now);
+}
+
+void seen_state::update_validity(clock::time_point now) {
+  std::erase_if(sources_, [now](const auto& each) { return each.second.valid_until <= now; });
+  auto until = current_at_.load() + messages::limits::outdated_after;
+  for (const auto& [server, from] : sources_)
+    until = std::max(until, from.valid_until);
+  current_until_ = until;
 }
 
 void seen_state::describe(const std::string& datacenter, messages::history_id theirs,

@@ -35,9 +35,13 @@ class seen_state {
   const history::settings& settings() const { return settings_; }
   // From the last run.
   void restore(const std::string& datacenter, history::memory stored);
-  // `next_within`: the link's ping interval.
+  // From the server with that ID.
   void note(const std::string& datacenter, const messages::ServerState& state,
-            std::chrono::nanoseconds next_within, clock::time_point now = clock::now());
+            const std::string& server, clock::time_point now = clock::now());
+  // That server is next asked after `pause`, for which a current report of it stays valid. Only a
+  // new report can lengthen the time that was granted.
+  void expect_report(const std::string& server, std::chrono::nanoseconds pause,
+                     clock::time_point now = clock::now());
   // For a frame to a server that last reported the history `theirs`.
   void describe(const std::string& datacenter, messages::history_id theirs,
                 messages::SeenState& out);
@@ -70,6 +74,13 @@ class seen_state {
   std::uint64_t current_index() const;
 
  private:
+  struct source {
+    clock::time_point current_at;
+    clock::time_point valid_until;
+    bool is_new = true;  // no pause was granted for it yet
+  };
+
+  void update_validity(clock::time_point now);
   history::history_core make_core(const std::string& datacenter, history::memory stored) const;
   history::history_core& core_of(const std::string& datacenter);
 
@@ -81,6 +92,7 @@ class seen_state {
   std::string relay_;
   clock::time_point relay_until_;
   bool has_heard_ = false;
+  std::map<std::string, source> sources_;  // servers whose last report is valid
   std::atomic<std::chrono::nanoseconds> unix_offset_{};
   std::atomic<std::uint64_t> shown_index_{0};
   std::atomic<std::uint64_t> relayed_index_{0};

@@ -41,6 +41,16 @@ void publish_observed(metrics_registry& metrics, std::size_t nodes) {
       .set(static_cast<double>(nodes));
 }
 
+member_walk walk_of(gossip::serf::member_list list) {
+  return {[members = std::move(list)](const member_walk::visitor& visit) mutable {
+    gossip::serf::sort_by_name(members);
+    for (const auto& [about, status] : members) {
+      auto member = gossip::to_message(gossip::serf::described(*about, status));
+      visit(member);
+    }
+  }};
+}
+
 using list_decoder_actor = caf::typed_actor<caf::replies_to<m::MembersQuery>::with<m::Members>>;
 
 // Responds once, and ends.
@@ -80,6 +90,7 @@ gossip_member::behavior_type gossip_member::make_behavior() {
   };
   return {
       [this](const m::MembersQuery&) { return on_members(); },
+      [this](const member_walk_query&) { return walk_of(pool_->serf().list_members()); },
       [this](const pool_servers_query&) { return gossip::to_message(pool_->serf().servers()); },
       [this](const pool_member_query& query) { return find_member(query.name); },
       [this](const m::JoinPool& request) { return on_join(request); },
@@ -271,6 +282,7 @@ void gossip_member::start_sockets() {
 }
 
 void gossip_member::on_wake() {
+  home().note_progress();
   armed_for_ = time_point::max();
   if (now() < next_deadline())
     arm();
@@ -533,10 +545,12 @@ time_point gossip_member::next_deadline() const {
   return std::min({pool_->next_deadline(), snapshot_due_, leave_due_});
 }
 
-// A later deadline leaves the timer alone: one that comes too early arms the next.
+// A slightly later deadline leaves the timer alone: one that comes too early arms the next. A much
+// later one, as after a probe's acknowledgment, moves it, which is cheaper than a wakeup.
 void gossip_member::arm() {
   const auto due = next_deadline();
-  if (due >= armed_for_)
+  constexpr std::chrono::milliseconds early_alarm_max{100};
+  if (due >= armed_for_ && (due == time_point::max() || due - armed_for_ < early_alarm_max))
     return;
   constexpr time_point::duration grain = limits::gossip_timer_grain;
   const auto grains = (due.time_since_epoch() + grain - time_point::duration{1}) / grain;

@@ -1,6 +1,7 @@
 // The actors of the gossip pools.
 #pragma once
 
+#include <functional>
 #include <string>
 
 #include <caf/allowed_unsafe_message_type.hpp>
@@ -21,10 +22,18 @@ struct pool_member_query {
   std::string name;
 };
 
+// All members by name, to be decoded one at a time on the caller's thread.
+struct member_walk_query {};
+struct member_walk {
+  using visitor = std::function<void(messages::Member&)>;
+  std::function<void(const visitor&)> for_each;
+};
+
 // This node in one gossip pool: who is there, who failed, who left. On an io_thread, one a pool.
 using gossip_member_actor = caf::typed_actor<
     // All members, by name. A MemberEvent that is newer than the response may arrive before it.
     caf::replies_to<m::MembersQuery>::with<m::Members>,
+    caf::replies_to<member_walk_query>::with<member_walk>,
     caf::replies_to<pool_servers_query>::with<m::Members>,
     caf::replies_to<pool_member_query>::with<m::Members>,
     caf::replies_to<m::JoinPool>::with<m::PoolJoined>,
@@ -84,5 +93,7 @@ struct handler<answerer::node_excluder> : std::type_identity<node_excluder_actor
 
 }  // namespace troupe::actors
 
+CAF_ALLOW_UNSAFE_MESSAGE_TYPE(troupe::actors::member_walk_query)
+CAF_ALLOW_UNSAFE_MESSAGE_TYPE(troupe::actors::member_walk)
 CAF_ALLOW_UNSAFE_MESSAGE_TYPE(troupe::actors::pool_servers_query)
 CAF_ALLOW_UNSAFE_MESSAGE_TYPE(troupe::actors::pool_member_query)

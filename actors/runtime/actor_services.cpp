@@ -178,17 +178,20 @@ timer_queue::key actor_services::add_timer(steady_time due, std::function<void()
   return key;
 }
 
-// CAF's clock may fire after an io_thread is gone, and would cost its actors a second wakeup.
+// CAF's clock may fire after an io_thread is gone, and its thread wakes to set a timer as well as
+// to fire it. A pending timer would keep the thread of a detached actor that has ended.
 void actor_services::arm() {
   const auto due = timers_.take_wakeup();
   if (!due)
     return;
-  if (timer_thread_ == nullptr)
+  auto* thread = timer_thread_;
+  if (thread == nullptr && !actor_.getf(caf::abstract_actor::is_detached_flag))
+    thread = node_.timer_thread;
+  if (thread == nullptr)
     return actor_.clock().set_request_timeout(*due, &actor_, response_to(wakeup_request));
-  timer_thread_->post_after(delay_until(*due, now()),
-                            [actor = caf::strong_actor_ptr(actor_.ctrl())] {
-                              enqueue_response(actor, wakeup_request, caf::ok_atom::value);
-                            });
+  thread->post_after(delay_until(*due, now()), [actor = caf::strong_actor_ptr(actor_.ctrl())] {
+    enqueue_response(actor, wakeup_request, caf::ok_atom::value);
+  });
 }
 
 void actor_services::run_timers() {

@@ -85,6 +85,17 @@ typename State::handle spawn_state_on(handoff_pool& threads, const node_context&
                                    threads);
 }
 
+// On the thread of its timers, where a tick wakes no other. Only for handlers that are always
+// quick.
+template <class State, class... Arguments>
+typename State::handle spawn_light_state(const node_context& node, Arguments... arguments) {
+  if (node.timer_thread == nullptr)
+    return spawn_state<State>(node, std::move(arguments)...);
+  using actor = state_actor<State, io_actor<typename State::handle>, Arguments...>;
+  return node.system->spawn<actor>(node.on(*node.timer_thread),
+                                   std::tuple<Arguments...>(std::move(arguments)...));
+}
+
 // For a short job that needs no class. `start` takes the actor, and may return a behavior. Without
 // one, the actor ends with its last response, and its timers do not delay that.
 template <class Start>

@@ -135,6 +135,11 @@ void io_thread::run_beside(std::function<void()> work, std::function<void()> don
   post(std::move(done));
 }
 
+void io_thread::note_progress() {
+  if (parts_->watch)
+    parts_->watch->note_progress();
+}
+
 void io_thread::schedule(caf::resumable* actor) {
   const std::shared_lock keep_alive(parts_->scheduling);
   if (!parts_->actors.push(actor))

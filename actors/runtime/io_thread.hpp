@@ -41,6 +41,9 @@ class io_thread {
   // `done` on this one, where it is called from. What `work` uses has to outlive this object.
   void run_beside(std::function<void()> work, std::function<void()> done);
 
+  // On this thread, from a timer or socket: it spares the watchdog's probe.
+  void note_progress();
+
   // Resumes an actor on this thread. Takes over one reference.
   void schedule(caf::resumable* actor);
 

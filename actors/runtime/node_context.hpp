@@ -38,6 +38,8 @@ class key_watchers;
 struct node_context {
   caf::actor_system* system = nullptr;
   io_thread* thread = nullptr;  // where an io_actor runs
+  // Wakes the other actors for their timers. Null: CAF's clock does.
+  io_thread* timer_thread = nullptr;
 
   std::string datacenter = {};
   std::string name = {};

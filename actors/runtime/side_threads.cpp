@@ -19,6 +19,8 @@ namespace {
 // A new thread costs up to a millisecond, since its heap adopts those of ended threads. An idle one
 // keeps what other threads have freed of its heap.
 constexpr std::chrono::seconds worker_idle_time{2};
+constexpr std::chrono::seconds disk_worker_idle_time{
+    10};  // longer than the pauses of periodic work
 // Together they get less of the processor than their I/O thread, where all want it.
 constexpr int niceness = 10;
 
@@ -106,7 +108,8 @@ void side_threads::serve(worker& self) {
       collect_heap_if_due();
     lock.lock();
     if (stays)
-      self.wakeup.wait_for(lock, worker_idle_time,
+      self.wakeup.wait_for(lock,
+                           purpose_ == purpose::disk ? disk_worker_idle_time : worker_idle_time,
                            [&] { return self.now == worker::phase::busy || is_stopping_; });
     if (!self.job.work) {
       self.now = worker::phase::ended;

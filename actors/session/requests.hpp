@@ -22,6 +22,7 @@ template <>
 struct rule<m::SessionRenew> : answered<m::Sessions, answerer::session_keeper> {
   static m::result<void> permit(const m::SessionRenew& request, const asking& who);
   static constexpr rate_class rate = rate_class::write;
+  static bool route(m::SessionRenew& request, router::router_state& router);
 };
 
 using session_requests =

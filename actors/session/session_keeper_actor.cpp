@@ -57,8 +57,7 @@ class session_keeper_state : public actor_state<session_keeper_actor> {
                                     "Sessions with a TTL that the leader is tracking.");
     invalidations_ = &node_.metrics->sample(
         {"session_ttl.invalidate"}, "Time to invalidate an expired session, in milliseconds.");
-    renewals_ =
-        &node_.metrics->sample({"session.renew"}, "Time to renew a session, in milliseconds.");
+    renewals_ = &renewal_times(*node_.metrics);
     self_->send(node_.state_machine, subscription_to({storage::topics::session_prefix}));
     self_->on_leadership([this] { on_leadership(); });
     return {
@@ -71,13 +70,15 @@ class session_keeper_state : public actor_state<session_keeper_actor> {
   }
 
  private:
+  shared_session_core& core() const { return *settings_.core; }
+
   // -- on the way to the log -------------------------------------------------------
 
   caf::result<m::CommandResult> on_propose(m::Propose& request) {
     auto& command = *request.mutable_command();
     m::CommandResult refused;
     if (command.has_kv() && command.kv().verb() == m::KvWrite::LOCK &&
-        core_.lock_is_delayed(command.kv().entry().key(), now()))
+        core()->lock_is_delayed(command.kv().entry().key(), now()))
       return refused;
     if (command.has_txn() || command.has_newer_txn()) {
       const auto& txn = command.has_txn() ? command.txn() : command.newer_txn();
@@ -100,7 +101,8 @@ class session_keeper_state : public actor_state<session_keeper_actor> {
   void add_delayed_locks(const m::Txn& txn, m::TxnOutcome& refused) const {
     for (int i = 0; i < txn.ops_size(); ++i) {
       const auto& op = txn.ops(i);
-      if (!op.has_kv() || op.kv().verb() != "lock" || !core_.lock_is_delayed(op.kv().key(), now()))
+      if (!op.has_kv() || op.kv().verb() != "lock" ||
+          !core()->lock_is_delayed(op.kv().key(), now()))
         continue;
       auto& error = *refused.add_errors();
       error.set_op_index(i);
@@ -123,7 +125,7 @@ class session_keeper_state : public actor_state<session_keeper_actor> {
 
   // The round makes sure that it is the leader whose count starts anew.
   caf::result<m::Sessions> on_renew(const std::string& id) {
-    core_.renew(id, now());  // it must not expire while the confirmation is pending
+    core()->renew(id, now());  // it must not expire while the confirmation is pending
     m::ReadIndexQuery confirmation;
     confirmation.set_leadership_only(true);
     const auto number = ++last_renewal_;
@@ -166,7 +168,7 @@ class session_keeper_state : public actor_state<session_keeper_actor> {
   }
 
   m::result<m::Sessions> renewed(const std::string& id) {
-    if (!core_.leads())
+    if (!core()->leads())
       return m::failure{m::errc::no_leader, "No cluster leader"};
     auto stored = read_session(id);
     if (!stored)
@@ -178,8 +180,8 @@ class session_keeper_state : public actor_state<session_keeper_actor> {
     const auto ttl = ttl_of(*session);
     // It may have begun in a batch that is not announced here yet.
     if (ttl > nanoseconds{0})
-      core_.began({id, ttl}, now());
-    if (ttl == nanoseconds{0} || core_.renew(id, now()))
+      core()->began({id, ttl}, now());
+    if (ttl == nanoseconds{0} || core()->renew(id, now()))
       *found.add_sessions() = std::move(*session);
     schedule_tick();
     return found;
@@ -190,22 +192,22 @@ class session_keeper_state : public actor_state<session_keeper_actor> {
   void on_leadership() {
     failures_.on_success();
     // They may be waiting for a stalled disk, while the next leader could respond.
-    while (core_.leads() && !renewing_.empty())
+    while (core()->leads() && !renewing_.empty())
       end_renewal(renewing_.begin()->first, m::failure{m::errc::not_leader, ""});
     if (self_->leads())
-      core_.lead({}, now());
+      core()->lead({}, now());
     else
-      core_.follow();
+      core()->follow();
     reload();
     schedule_tick();
   }
 
   void on_change(const m::ChangeSet& change) {
     for (const auto& lost : change.lock_delays())
-      core_.delay_lock(lost.key(), nanoseconds(lost.delay_ns()), now());
+      core()->delay_lock(lost.key(), nanoseconds(lost.delay_ns()), now());
     if (change.everything())
       reload();
-    else if (core_.leads())
+    else if (core()->leads())
       look_at_touched(change);
     schedule_tick();
   }
@@ -222,15 +224,15 @@ class session_keeper_state : public actor_state<session_keeper_actor> {
       const auto& session = *stored;
       const auto ttl = session ? ttl_of(*session) : nanoseconds{0};
       if (!session)
-        core_.ended(id);
+        core()->ended(id);
       else if (ttl > nanoseconds{0})
-        core_.began({id, ttl}, now());
+        core()->began({id, ttl}, now());
     }
   }
 
   void reload() {
     reload_due_ = time_point::max();
-    if (!core_.leads())
+    if (!core()->leads())
       return;
     const auto stored = storage::checked_read(*node_.state, [](const auto& txn) {
       m::Sessions sessions;
@@ -244,7 +246,7 @@ class session_keeper_state : public actor_state<session_keeper_actor> {
       if (const auto ttl = ttl_of(session); ttl > nanoseconds{0})
         all.push_back({session.id(), ttl});
     }
-    core_.replaced(all, now());
+    core()->replaced(all, now());
     failures_.on_success();
   }
 
@@ -264,8 +266,8 @@ class session_keeper_state : public actor_state<session_keeper_actor> {
   void on_tick() {
     if (reload_due_ <= now())
       reload();
-    core_.forget_past_delays(now());
-    for (const auto& id : core_.take_expired(now()))
+    core()->forget_past_delays(now());
+    for (const auto& id : core()->take_expired(now()))
       destroy(id);
     schedule_tick();
   }
@@ -280,14 +282,14 @@ class session_keeper_state : public actor_state<session_keeper_actor> {
             [this, id, since = now()](const m::CommandResult&) {
               invalidations_->add(now() - since);
               failures_.on_success();
-              core_.ended(id);
+              core()->ended(id);
               schedule_tick();
             },
             [this, id](const caf::error& why) {
               log::warn("sessions: failed to invalidate expired session {}, will retry: {}", id,
                         text_of(why));
-              core_.end_failed(id, now());
-              if (core_.leads())
+              core()->end_failed(id, now());
+              if (core()->leads())
                 failures_.on_failure("Invalidating expired sessions", from_caf(why),
                                      m::limits::session_destroy_retry_max);
               schedule_tick();
@@ -295,14 +297,13 @@ class session_keeper_state : public actor_state<session_keeper_actor> {
   }
 
   void schedule_tick() {
-    active_->set(static_cast<double>(core_.counted()));
-    if (const auto next = core_.next_deadline())
+    active_->set(static_cast<double>(core()->counted()));
+    if (const auto next = core()->next_deadline())
       tick_.fire_by(*next);
     tick_.fire_by(reload_due_);
   }
 
   session_keeper_settings settings_;
-  session_core core_;
   gauge_metric* active_ = nullptr;
   sample_metric* invalidations_ = nullptr;
   sample_metric* renewals_ = nullptr;
@@ -314,6 +315,10 @@ class session_keeper_state : public actor_state<session_keeper_actor> {
 };
 
 }  // namespace
+
+sample_metric& renewal_times(metrics_registry& metrics) {
+  return metrics.sample({"session.renew"}, "Time to renew a session, in milliseconds.");
+}
 
 session_keeper_actor start(const node_context& node, const session_keeper_settings& settings) {
   return node.serve<answerer::session_keeper>(

@@ -7,10 +7,12 @@
 #pragma once
 
 #include <chrono>
+#include <memory>
 
 #include "actors/runtime/handoff_pool.hpp"
 #include "actors/runtime/node_context.hpp"
 #include "actors/session/interface.hpp"
+#include "actors/session/shared_session_core.hpp"
 #include "messages/limits.hpp"
 #include "messages/limits/session.hpp"
 
@@ -19,7 +21,10 @@ namespace troupe::actors::session {
 struct session_keeper_settings {
   std::chrono::nanoseconds ttl_min = m::limits::session_ttl_min;
   handoff_pool* threads = nullptr;  // the raft_peer's; null: CAF's pool, for virtual time
+  std::shared_ptr<shared_session_core> core = std::make_shared<shared_session_core>();
 };
+
+sample_metric& renewal_times(metrics_registry& metrics);
 
 session_keeper_actor start(const node_context& node, const session_keeper_settings& settings);
 

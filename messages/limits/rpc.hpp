@@ -11,7 +11,10 @@ using namespace std::chrono_literals;
 inline constexpr std::size_t link_greeting_bytes_max = 1024;
 inline constexpr auto link_dial_timeout = 1s;    // connect and handshake together, at first
 inline constexpr int link_dial_round_trips = 8;  // if that is longer: 4 with TLS 1.2, and a loss
+// While a request has no response; while only blocking queries or Raft use the connection; idle.
 inline constexpr auto link_ping_interval = 250ms;
+inline constexpr auto link_watch_ping_interval = 1s;
+inline constexpr auto link_idle_ping_interval = 4s;
 inline constexpr int link_pings_missed_max = 3;  // a stopped node is noticed within a second
 inline constexpr auto link_backoff_min = 50ms;   // doubles, plus up to half of it, drawn
 inline constexpr auto link_backoff_max = 1s;

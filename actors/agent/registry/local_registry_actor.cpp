@@ -240,9 +240,9 @@ caf::result<m::Done> local_registry_state::on_ttl_report(const m::UpdateTtlCheck
   m::TtlReport to_prober;
   to_prober.set_status(report.status());
   to_prober.set_output(output);
-  self_->send(found->second.handle, std::move(to_prober));
   take_result(*check, report.status(), output);
   keep_report(id);
+  self_->send(found->second.handle, std::move(to_prober));  // now it shares the response's wakeup
   if (check->sets_tags()) {
     resend_unseen_tags(*check);
     turn();

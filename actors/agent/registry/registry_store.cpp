@@ -157,6 +157,20 @@ result<void> replace_file(const fs::path& path, const result<std::string>& text,
   return report_write(path, written ? file.finish() : written);
 }
 
+// A rename makes ext4 write the file to the disk. This is as atomic, but only for a file within one
+// sector whose size stays. False: the file is not like that, or differs before `from`.
+bool overwrite_tail(const fs::path& path, std::string_view text, std::size_t from) {
+  std::array<char, 512> stored{};
+  const int file =
+      text.size() < stored.size() ? ::open(path.c_str(), O_RDWR | O_CLOEXEC | O_NOFOLLOW) : -1;
+  if (file < 0)
+    return false;
+  const bool is_written = ::read(file, stored.data(), stored.size()) == std::ssize(text) &&
+                          text.starts_with({stored.data(), from}) &&
+                          ::pwrite(file, text.data(), text.size(), 0) == std::ssize(text);
+  return ::close(file) == 0 && is_written;
+}
+
 bool is_file_absent(const fs::path& path) {
   std::error_code error;
   return !fs::exists(path, error) && !error;
@@ -317,13 +331,15 @@ result<void> registry_store::save(const stored_check_state& state) const {
   messages::json_writer out(text);
   out.begin_object().key("CheckID").text(state.check_id);
   out.key("Status").text(state.status).key("Output").text(state.output);
+  const auto fixed_bytes = text.size();
   out.key("Expires").number(state.expires_unix_ns / 1'000'000'000);
   // As text: a JSON number would lose its last digits.
   out.key("ExpiresNanos").text(std::to_string(state.expires_unix_ns));
   if (state.tag_fence != 0)
     out.key("TagFence").text(std::to_string(state.tag_fence));
   out.end_object();
-  return replace_file(states_ / file_name(state.check_id), text, false);
+  const auto path = states_ / file_name(state.check_id);
+  return overwrite_tail(path, text, fixed_bytes) ? result<void>() : replace_file(path, text, false);
 }
 
 fs::path registry_store::marker_path(std::string_view service_id) const {

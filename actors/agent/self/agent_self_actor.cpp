@@ -29,6 +29,8 @@
 #include "messages/cluster/cluster_id.hpp"
 #include "messages/cluster/feature_level.hpp"
 #include "messages/filter/expression.hpp"
+#include "messages/json/json_codec.hpp"
+#include "messages/json/json_writer.hpp"
 #include "storage/lmdb/environment.hpp"
 #include "storage/state_size.hpp"
 
@@ -151,7 +153,7 @@ class agent_self_state : public actor_state<agent_self_actor> {
             });
   }
 
-  caf::result<m::Members> on_members(const m::MembersQuery& query) {
+  caf::result<m::MembersJson> on_members(const m::MembersQuery& query) {
     const auto found =
         node_.access ? node_.access->find(query.context()) : m::result<caller_ptr>(nullptr);
     if (!found)
@@ -159,28 +161,31 @@ class agent_self_state : public actor_state<agent_self_actor> {
     auto filter = m::filter::expression::compile(query.filter(), *m::Member::descriptor());
     if (!filter)
       return to_caf(filter.error());
-    auto promise = self_->make_response_promise<m::Members>();
+    auto promise = self_->make_response_promise<m::MembersJson>();
     const auto until =
         filter_deadline::clock::now() + patience_passed_on(patience_of(query, node_.hold_timeout));
-    const auto show = [who = *found, filter = std::move(*filter), until, wan = query.wan(),
-                       promise](m::Members& all) mutable {
+    // Thousands of messages with maps would cost more than their JSON, so one exists at a time.
+    auto show = [who = *found, filter = std::move(*filter), until, wan = query.wan(),
+                 pretty = query.pretty(), promise](const member_walk& all) mutable {
       const filter_deadline deadline(until);
-      m::Members answer;
+      m::MembersJson answer;
       const auto select = [&] {
-        for (auto& each : *all.mutable_members()) {
+        m::json_writer out(*answer.mutable_json(), pretty);
+        out.begin_array();
+        all.for_each([&](m::Member& each) {
           if (who && !who->may.allow(resource::node, each.name(), access::read))
-            answer.set_filtered(is_named(*who));
-          else if (filter.matches(each))
-            *answer.add_members() = std::move(each);
-        }
+            return answer.set_filtered(is_named(*who));
+          if (!filter.matches(each))
+            return;
+          if (wan)  // the API lists exactly Consul's tags
+            each.mutable_tags()->erase(m::feature_level_tag);
+          out.message(each);
+        });
+        out.end_array();
       };
       if (!completes(fault_area::read, "MembersQuery", select)) {
         promise.deliver(to_caf(internal_error()));
         return;
-      }
-      if (wan) {  // the API lists exactly Consul's tags
-        for (auto& each : *answer.mutable_members())
-          each.mutable_tags()->erase(m::feature_level_tag);
       }
       if (deadline.has_stopped())
         promise.deliver(to_caf(filter_timed_out()));
@@ -189,11 +194,9 @@ class agent_self_state : public actor_state<agent_self_actor> {
     };
     const auto& pool = query.wan() ? settings_.wan : node_.pool;
     if (!pool) {
-      auto nobody = show;
-      m::Members none;
-      nobody(none);
+      show({[](const member_walk::visitor&) {}});
     } else {
-      self_->request(pool, counters_timeout, as_this_node<m::MembersQuery>())
+      self_->request(pool, counters_timeout, member_walk_query{})
           .then(show, [promise](caf::error& why) mutable { promise.deliver(std::move(why)); });
     }
     return promise;
@@ -227,6 +230,11 @@ class agent_self_state : public actor_state<agent_self_actor> {
       answer.set_prometheus_is_off(true);
       return answer;
     }
+    if (query.as_json()) {
+      m::AgentMetrics answer;
+      answer.set_json(last_interval_json());
+      return answer;
+    }
     if (!query.prometheus())
       return to_report(node_.metrics->last_interval(), *settings_.naming->load());
     auto promise = self_->make_response_promise<m::AgentMetrics>();
@@ -236,6 +244,15 @@ class agent_self_state : public actor_state<agent_self_actor> {
         promise.deliver(to_caf(internal_error()));
     });
     return promise;
+  }
+
+  // Until the first interval has ended, the report is of the open one.
+  const std::string& last_interval_json() {
+    const auto naming = settings_.naming->load();
+    if (json_naming_ != naming)
+      json_ = m::to_json(to_report(node_.metrics->last_interval(), *naming));
+    json_naming_ = has_ended_interval_ ? naming : nullptr;
+    return json_;
   }
 
   m::AgentMetrics present_values() {
@@ -295,6 +312,8 @@ class agent_self_state : public actor_state<agent_self_actor> {
       host_->update();
     look_at_certificate();
     intervals_->end();
+    has_ended_interval_ = true;
+    json_naming_ = nullptr;
     if (!settings_.sinks.empty()) {
       const auto interval = node_.metrics->last_interval();
       for (const auto& sink : settings_.sinks)
@@ -332,6 +351,9 @@ class agent_self_state : public actor_state<agent_self_actor> {
   std::optional<state_gauges> state_;  // of a server
   std::uint64_t counted_at_ = 0;       // the catalog's index
   std::optional<metrics_intervals> intervals_;
+  bool has_ended_interval_ = false;
+  std::string json_;
+  std::shared_ptr<const metrics_naming> json_naming_;  // null: json_ is outdated
 };
 
 }  // namespace

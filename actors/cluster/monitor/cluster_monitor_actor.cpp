@@ -36,6 +36,7 @@ using history::history_core;
 using history::instant;
 
 constexpr auto monitor_tick = 500ms;
+constexpr auto calm_tick = 1s;  // of a client, where it shares the wakeup of other periodic work
 constexpr auto quiet_survey_interval = 1900ms;
 constexpr auto survey_timeout = 3s;
 constexpr auto finding_lifetime = 8s;  // covers a survey that waits for a silent server
@@ -60,7 +61,6 @@ class cluster_monitor_state : public actor_state<cluster_monitor_actor> {
         self_->after(monitor_tick, [this] { update_abstention(); });
     }
     on_tick();
-    self_->every(monitor_tick, [this] { on_tick(); });
     return {
         [this](const m::MemberEvent& event) { on_members(event); },
         [this](const m::ForgetCluster& request) { return on_forget(request); },
@@ -81,6 +81,7 @@ class cluster_monitor_state : public actor_state<cluster_monitor_actor> {
   }
 
   void on_tick() {
+    bool is_calm = node_.leads == nullptr;
     if (node_.leads != nullptr) {
       survey_peers();
       probe_servers();
@@ -92,9 +93,12 @@ class cluster_monitor_state : public actor_state<cluster_monitor_actor> {
       if (is_own_cluster(datacenter))
         continue;
       report(datacenter, core);
-      if (core.wants_survey(now()))
+      if (core.wants_survey(now())) {
+        is_calm = false;
         survey(datacenter);
+      }
     }
+    tick_.fire_at_tick(is_calm ? calm_tick : monitor_tick);
   }
 
   bool begin_survey(datacenter_watch& watch, std::chrono::nanoseconds interval) {
@@ -140,7 +144,7 @@ class cluster_monitor_state : public actor_state<cluster_monitor_actor> {
           {condition_kinds::cluster_refused, datacenter,
            "This agent refuses the Consul servers of " + datacenter,
            "They may lack writes of the troupe cluster " + followed, true, "consul_refused"},
-          3 * monitor_tick);
+          2 * calm_tick);
     else if (other)
       node_.conditions->raise(
           {condition_kinds::cluster_refused, datacenter,
@@ -148,13 +152,13 @@ class cluster_monitor_state : public actor_state<cluster_monitor_actor> {
            fmt::format("The agent on {} follows {}, which is down. {}", node_.name, followed,
                        core.refusal_cause(*other)),
            true, history::is_later_recovery(core.known().followed, *other) ? "refused_older" : ""},
-          3 * monitor_tick);
+          2 * calm_tick);
     if (now() - core.rolled_back_at() < notice_lifetime)
       node_.conditions->raise(
           {condition_kinds::rollback, datacenter,
            fmt::format("The servers of {} have gone back to an earlier state", datacenter),
            "Agents have refetched their data and registered again", false},
-          3 * monitor_tick);
+          2 * calm_tick);
     if (const auto& replaced = core.replaced(); replaced && now() - replaced->at < notice_lifetime)
       node_.conditions->raise(
           {condition_kinds::cluster_replaced, datacenter,
@@ -162,7 +166,7 @@ class cluster_monitor_state : public actor_state<cluster_monitor_actor> {
            fmt::format("It follows {}, since it no longer reaches {}", followed,
                        m::history_text(replaced->former)),
            false},
-          3 * monitor_tick);
+          2 * calm_tick);
   }
 
   caf::result<m::Done> on_forget(const m::ForgetCluster& request) {
@@ -261,7 +265,7 @@ class cluster_monitor_state : public actor_state<cluster_monitor_actor> {
            fmt::format("Cluster {} is a later recovery of its own, but has no leader",
                        m::history_text(*recovery)),
            true},
-          3 * monitor_tick);
+          2 * calm_tick);
   }
 
   void ask_peer(const link::server_link& link) {
@@ -408,13 +412,14 @@ class cluster_monitor_state : public actor_state<cluster_monitor_actor> {
   std::set<std::string> responded_;  // during that search
   bool is_discarded_ = false;
   std::vector<caf::typed_response_promise<m::ClusterDiscarded>> held_;
+  timer tick_{*self_, [this] { on_tick(); }};
 };
 
 }  // namespace
 
 cluster_monitor_actor start(const node_context& node, monitor_settings settings) {
   return node.serve<answerer::cluster_monitor>(
-      spawn_state<cluster_monitor_state>(node, std::move(settings)));
+      spawn_light_state<cluster_monitor_state>(node, std::move(settings)));
 }
 
 }  // namespace troupe::actors::cluster_monitor

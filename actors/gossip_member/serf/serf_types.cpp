@@ -29,9 +29,13 @@ member described(const swim_member& about, member_status status) {
           .status = status};
 }
 
-std::vector<member> described(member_list members) {
+void sort_by_name(member_list& members) {
   std::ranges::sort(
       members, {}, [](const auto& each) -> auto& { return each.first->name; });
+}
+
+std::vector<member> described(member_list members) {
+  sort_by_name(members);
   std::vector<member> all;
   all.reserve(members.size());
   for (const auto& [about, status] : members)

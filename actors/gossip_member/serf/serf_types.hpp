@@ -69,6 +69,7 @@ member described(const swim_member& about, member_status status);
 
 // Costs a pointer a member to make, and any thread may read it.
 using member_list = std::vector<std::pair<shared_member, member_status>>;
+void sort_by_name(member_list& members);
 std::vector<member> described(member_list members);  // by name
 
 struct user_event {

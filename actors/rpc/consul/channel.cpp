@@ -359,7 +359,7 @@ class consul_protocol final : public link::foreign_protocol {
 
   link::link_core_options timing(link::link_core_options usual) const override {
     usual.ping_interval = busy_ping_interval;
-    usual.quiet_ping_interval = quiet_ping_interval;
+    usual.watch_ping_interval = usual.idle_ping_interval = quiet_ping_interval;
     return usual;
   }
 

@@ -30,6 +30,9 @@
 namespace troupe::actors {
 class request_limits;
 class signing_limit;
+namespace session {
+class shared_session_core;
+}
 }  // namespace troupe::actors
 
 namespace troupe::actors::router {
@@ -62,6 +65,7 @@ struct router_needs {
   // Of a server, shared by its routers; null: none.
   std::shared_ptr<request_limits> limits = {};
   std::shared_ptr<signing_limit> signing = {};
+  std::shared_ptr<session::shared_session_core> sessions = {};
   bool searches_for_relays = false;  // one router of a server does
   bool intentions_allow_by_default = false;
 };

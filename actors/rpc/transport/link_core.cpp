@@ -9,13 +9,12 @@
 namespace troupe::actors::link {
 
 link_core_options scaled_for_pool(link_core_options base, std::size_t members) {
-  // A server gets 2,500 pings a second, until the interval nears the silence that it tolerates.
-  const auto spread =
-      std::min<nanoseconds>(std::chrono::microseconds{400} * static_cast<std::int64_t>(members),
-                            nanoseconds{messages::limits::link_inbound_silence_max} * 2 / 5);
+  // Watching agents send a server 2,500 pings a second at most, until they ping as idle ones do.
+  const auto spread = std::min<nanoseconds>(
+      std::chrono::microseconds{400} * static_cast<std::int64_t>(members), base.idle_ping_interval);
   if (spread <= base.ping_interval)
     return base;
-  base.quiet_ping_interval = spread;
+  base.watch_ping_interval = std::max(base.watch_ping_interval, spread);
   base.ping_interval = std::max(base.ping_interval, spread / 4);
   // When all dial at once, a handshake waits for the others. Giving up only lengthens the queue.
   base.dial_timeout = std::max(base.dial_timeout, spread * 5 / 2);
@@ -38,10 +37,10 @@ std::string_view name_of(link_state state) {
   return "idle";
 }
 
-bool link_core::want(time_point now) {
+bool link_core::want(time_point now, link_use use) {
   last_wanted_ = now;
-  sent_since_ping_ = true;
-  ping_due_ = std::min(ping_due_, now + options_.ping_interval);
+  if (pings_unanswered_ == 0)
+    ping_due_ = std::min(ping_due_, ping_time(now, use));
   if (state_ == link_state::idle || (state_ == link_state::backing_off && now >= due_))
     dial(now);
   if (state_ == link_state::backing_off)
@@ -65,18 +64,18 @@ void link_core::on_up(time_point now) {
   up_since_ = now;
   last_wanted_ = std::max(last_wanted_, now);
   pings_unanswered_ = 0;
-  ping_due_ = now + options_.ping_interval;
+  pinged_ = now;
+  ping_due_ = now + options_.ping_interval;  // in case no response brings the server's state
   wanted_again_ = false;
 }
 
 // A server that has just been slow is probably overloaded, not stopped. Leaving it would resend
 // its reads and blocking queries.
-void link_core::on_pong(time_point now) {
+void link_core::on_pong(time_point now, link_use use) {
   if (pings_unanswered_ > 1)
     slow_until_ = now + std::chrono::seconds{30};
   pings_unanswered_ = 0;
-  if (!sent_since_ping_)
-    ping_due_ = std::max(ping_due_, pinged_ + options_.quiet_ping_interval);
+  ping_due_ = ping_time(now, use);
 }
 
 void link_core::on_lost(time_point now) {
@@ -92,8 +91,8 @@ void link_core::end_backoff(time_point now) {
     due_ = std::min(due_, now);
 }
 
-void link_core::tick(time_point now, bool awaited) {
-  if (awaited)
+void link_core::tick(time_point now, link_use use) {
+  if (use != link_use::none)
     last_wanted_ = now;
   switch (state_) {
     case link_state::idle:
@@ -128,7 +127,6 @@ void link_core::tick(time_point now, bool awaited) {
   ++pings_unanswered_;
   output_.ping = true;
   pinged_ = now;
-  sent_since_ping_ = false;
   // A shell that was late does not catch up: a peer must have its time to answer.
   ping_due_ = now + options_.ping_interval;
 }
@@ -154,6 +152,17 @@ nanoseconds link_core::usual_dial_time() const {
   return std::max(options_.dial_timeout,
                   std::min(messages::limits::link_dial_round_trips * tcp_round_trip_,
                            options_.dial_timeout_max));
+}
+
+// Even a busy connection gets the idle pings: they measure the round trip, and the peer closes a
+// connection on which it only sends.
+time_point link_core::ping_time(time_point heard, link_use use) const {
+  auto due = pinged_ + options_.idle_ping_interval;
+  if (use == link_use::watch)
+    due = std::min(due, heard + options_.watch_ping_interval);
+  if (use == link_use::request)  // the mean wait under continuous pings
+    due = std::min(due, heard + options_.ping_interval / 2);
+  return std::max(due, pinged_ + options_.ping_interval);
 }
 
 // TCP needs about six round trips for a segment that is lost twice.

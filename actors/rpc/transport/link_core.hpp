@@ -4,7 +4,8 @@
 //   idle --wanted--> dialling --connected--> up --lost--> backing_off --due--> dialling
 //                        '------failed--------------------------^
 //
-// A connection that is up is pinged; an answer must come before so many further pings are due. A
+// A connection that is up is pinged: soon if a request waits, and otherwise rarely. Once a ping is
+// unanswered, more follow quickly, and a response must come before so many are due. A
 // connection that nobody used or waited on for a while is hung up. Both the pings and a dial get
 // more time on a long path. A dial also gets more after a timeout, but requests do not wait for
 // that.
@@ -32,8 +33,8 @@ struct link_core_options {
   // Each timeout in a row doubles the next, up to this.
   nanoseconds dial_timeout_max = messages::limits::link_longest_dial;
   nanoseconds ping_interval = messages::limits::link_ping_interval;
-  // While every ping was answered and nothing was sent since; 0: as ping_interval.
-  nanoseconds quiet_ping_interval{0};
+  nanoseconds watch_ping_interval = messages::limits::link_watch_ping_interval;
+  nanoseconds idle_ping_interval = messages::limits::link_idle_ping_interval;
   int pings_missed_max = messages::limits::link_pings_missed_max;
   nanoseconds backoff_min = messages::limits::link_backoff_min;
   nanoseconds backoff_max = messages::limits::link_backoff_max;
@@ -43,6 +44,14 @@ struct link_core_options {
 // A client agent's timing in a pool of `members`. Its server does the same work for each of them,
 // so pings get rarer and timeouts longer as the pool grows. Up to 625 members nothing changes.
 link_core_options scaled_for_pool(link_core_options base, std::size_t members);
+
+// Who would suffer if the peer had stopped.
+enum class link_use : std::uint8_t {
+  none,
+  background,  // the agent's own blocking queries
+  watch,       // a caller's blocking query, or one-way messages such as Raft's
+  request,
+};
 
 enum class link_state : std::uint8_t { idle, dialling, up, backing_off };
 
@@ -70,19 +79,18 @@ class link_core {
 
   // There is something to send. False: there is no connection and none is being made, so that it
   // had better fail at once.
-  bool want(time_point now);
+  bool want(time_point now, link_use use);
   // TCP has connected, and the handshake follows.
   void on_connected(nanoseconds tcp_round_trip);
   void on_up(time_point now);
-  // Or any other sign of life.
-  void on_pong(time_point now);
+  // Or any other sign of life. `use` is the most urgent of what still awaits a response.
+  void on_pong(time_point now, link_use use);
   void on_round_trip(nanoseconds sample) { round_trip_.add(sample); }
   // Connecting failed, or the connection ended.
   void on_lost(time_point now);
   // The peer is known to be back.
   void end_backoff(time_point now);
-  // `awaited`: somebody waits for an answer, so the connection is in use.
-  void tick(time_point now, bool awaited);
+  void tick(time_point now, link_use use);
 
   // -- output ------------------------------------------------------------------
 
@@ -91,6 +99,8 @@ class link_core {
   time_point next_deadline() const;
 
   link_state state() const { return state_; }
+  // By when the peer is next asked for its state; min(): it is not connected.
+  time_point next_ping() const { return state_ == link_state::up ? ping_due_ : time_point::min(); }
   // Of the dial that is under way.
   nanoseconds dial_timeout() const { return dial_timeout_; }
   // Its part for TCP. That stays short, or the backoff of SYNs would outlast a partition.
@@ -98,6 +108,7 @@ class link_core {
 
  private:
   nanoseconds usual_dial_time() const;
+  time_point ping_time(time_point heard, link_use use) const;
   std::int64_t pings_allowed(time_point now) const;
   void dial(time_point now);
   void give_up(link_output::reason why, time_point now);
@@ -119,7 +130,6 @@ class link_core {
   net::round_trip round_trip_;     // of pings, so also through a proxy
   time_point pinged_{};            // up
   time_point slow_until_{};        // more pings may go unanswered
-  bool sent_since_ping_ = false;
   time_point last_wanted_{};
   int failures_ = 0;  // since a success that lasted
   time_point up_since_{};

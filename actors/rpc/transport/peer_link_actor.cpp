@@ -87,6 +87,10 @@ void peer_link::take(envelope message, const message_kind& kind, role to, caf::m
   if (kind.one_way)
     return take_one_way({to, &kind, std::move(content)}, shape.bytes);
   shape.blocking = kind.blocks(content.get(0));
+  shape.use = use_of(kind, content);
+  // The failover between datacenters depends on blocking queries too.
+  if (needs_.server.datacenter() != needs_.own.datacenter())
+    shape.use = link_use::request;
   const auto patience = kind.patience(content.get(0), node_.hold_timeout);
   shape.arrived = now();
   shape.deadline = shape.arrived +
@@ -112,7 +116,7 @@ void peer_link::take_one_way(held_message held, std::size_t bytes) {
       forgotten->promise.deliver(to_caf(cancelled()));
   }
   const bool fits = bytes < needs_.options.frames.frame_bytes_max;
-  if (fits && core_.want(now())) {
+  if (fits && core_.want(now(), link_use::watch)) {
     const auto dropped = one_way_.push(std::move(held), bytes);
     counted_.one_way_dropped += dropped;
     if (dropped > 0)
@@ -132,7 +136,7 @@ void peer_link::take_request(held_request held, const request_shape& shape) {
   }
   const auto query = held.query;
   // Writes that still wait have not told their routers of the stall, so this request does.
-  if (!core_.want(now()) || (!stalled_.empty() && core_.state() != link_state::up)) {
+  if (!core_.want(now(), shape.use) || (!stalled_.empty() && core_.state() != link_state::up)) {
     ++counted_.failed;
     held.promise.deliver(to_caf(unreachable()));
   } else if (const auto ticket = window_.admit(held, shape)) {
@@ -221,8 +225,16 @@ void peer_link::dispatch() {
 void peer_link::note_state(const m::ServerState& state) {
   server_history_ = {state.cluster_id(), state.generation()};
   if (needs_.options.seen != nullptr)
-    needs_.options.seen->note(needs_.server.datacenter(), state,
-                              core_.options().quiet_ping_interval);
+    needs_.options.seen->note(needs_.server.datacenter(), state, needs_.server.id());
+}
+
+// A client's knowledge must not count as outdated only because this link asks rarely.
+void peer_link::vouch(bool has_heard) {
+  const auto due = core_.next_ping();
+  if (needs_.options.seen == nullptr || needs_.own.server() || (!has_heard && due >= vouched_for_))
+    return;
+  vouched_for_ = due;
+  needs_.options.seen->expect_report(needs_.server.id(), delay_until(due, now()));
 }
 
 void peer_link::on_frame(const m::LinkFrame& frame) {
@@ -252,7 +264,8 @@ void peer_link::on_frame(const m::LinkFrame& frame) {
     return carry_out();
   }
   if (frame.pong() || frame.answers_size() > 0)  // a pong may be behind large responses
-    core_.on_pong(now());
+    core_.on_pong(now(), window_.most_urgent_use());
+  vouch(true);
   pump();
   carry_out();
 }
@@ -393,14 +406,15 @@ void peer_link::on_dialled(result<connected>&& outcome) {
   else
     channel_ = std::make_unique<frame_channel>(home().context(), std::move(outcome->stream),
                                                needs_.options.frames, link_channel::needs());
-  channel_->set_handlers({.on_frame = [this, keep](const m::LinkFrame& frame) { on_frame(frame); },
-                          .on_end =
-                              [this, keep](const std::string& why) {
-                                lose(why,
-                                     m::error_reason::server_silent);  // until a dial says more
-                                carry_out();
-                              },
-                          .on_progress = [this] { core_.on_pong(now()); }});
+  channel_->set_handlers(
+      {.on_frame = [this, keep](const m::LinkFrame& frame) { on_frame(frame); },
+       .on_end =
+           [this, keep](const std::string& why) {
+             lose(why,
+                  m::error_reason::server_silent);  // until a dial says more
+             carry_out();
+           },
+       .on_progress = [this] { core_.on_pong(now(), window_.most_urgent_use()); }});
   ++counted_.connects;
   core_.on_up(now());
   pump();
@@ -414,6 +428,8 @@ void peer_link::close() {
     return;
   last_error_ = {.detail = "the server has left"};
   stalled_.clear();
+  core_.on_lost(now());
+  vouch(false);
   forget_connection();
   fail_all();
 }
@@ -475,7 +491,7 @@ void peer_link::tick_stalled_later() {
         for (auto& connection : stalled_)
           connection.tick(now());
         stalled_.remove_if([](const auto& connection) { return connection.is_done(); });
-        core_.want(now());  // no request waits for a dial meanwhile
+        core_.want(now(), link_use::background);  // no request waits for a dial meanwhile
         carry_out();
         if (!stalled_.empty())
           tick_stalled_later();
@@ -502,7 +518,7 @@ void peer_link::sweep() {
     held.promise.deliver(to_caf(no_answer()));
   }
   scale_timing();
-  core_.tick(at, window_.blocking() > 0);
+  core_.tick(at, window_.most_urgent_use());
   pump();
   carry_out();
 }
@@ -546,6 +562,7 @@ void peer_link::carry_out() {
     if (output.dial)
       dial_peer();
   }
+  vouch(false);
   arm_timer();
 }
 

@@ -157,6 +157,7 @@ class peer_link : public relay_actor<caf::actor>, public server_connection {
   void on_answer(const m::LinkAnswer& answer);
   static void respond(held_request& held, const m::LinkAnswer& answer);
   void note_state(const m::ServerState& state);
+  void vouch(bool has_heard);
   bool on_confirmed(std::uint64_t ticket);
   std::optional<held_request> finish(request_ticket ticket);
 
@@ -193,8 +194,9 @@ class peer_link : public relay_actor<caf::actor>, public server_connection {
   messages::failure last_error_{.detail = "not connected yet"};
   counters counted_;
   time_point timer_due_ = time_point::max();
-  nanoseconds path_allowance_{0};  // added to the deadline of each request
-  m::history_id server_history_;   // as it last reported
+  time_point vouched_for_ = time_point::min();  // the ping that seen_state expects
+  nanoseconds path_allowance_{0};               // added to the deadline of each request
+  m::history_id server_history_;                // as it last reported
   bool is_taken_for_clone_ = false;
   bool is_unreachable_ = false;
   bool closed_ = false;

@@ -33,6 +33,14 @@ admission::arrival classify(const message_kind& kind, const caf::message& conten
   return classified;
 }
 
+link_use use_of(const message_kind& kind, const caf::message& content) {
+  const auto* type = find_request_type(std::string_view(kind.name));
+  if (type == nullptr || !kind.blocks(content.get(0)))
+    return link_use::request;
+  return type->context(m::protobuf_in(content)).this_node() ? link_use::background
+                                                            : link_use::watch;
+}
+
 bool is_repeatable(const message_kind& kind) {
   const auto* type = find_request_type(std::string_view(kind.name));
   return type == nullptr || type->is.again == repeat::allowed;

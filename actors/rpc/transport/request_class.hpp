@@ -4,6 +4,7 @@
 #include <caf/message.hpp>
 
 #include "actors/rpc/admission/admission_core.hpp"
+#include "actors/rpc/transport/link_core.hpp"
 #include "actors/rpc/transport/message_kinds.hpp"
 
 namespace troupe::actors::link {
@@ -19,5 +20,7 @@ bool must_await_response(const message_kind& kind, const caf::message& content);
 
 // Whether a sender repeats it even if it may have been executed.
 bool is_repeatable(const message_kind& kind);
+
+link_use use_of(const message_kind& kind, const caf::message& content);
 
 }  // namespace troupe::actors::link

@@ -38,6 +38,7 @@ struct request_shape {
   std::size_t flow = 0;  // equal for one caller's requests of one class
   time_point arrived{};
   bool needs_leader = true;  // the others have a window of their own
+  link_use use = link_use::request;
 };
 
 template <class Held>
@@ -59,6 +60,7 @@ class request_window {
       ++blocking_;
     else
       enter_queue(ticket, shape);
+    ++count_of(shape.use);
     const auto round = shape.blocking ? 0 : next_round_of(shape);
     lane_of(shape).turns.emplace(round, ticket);
     deadlines_.emplace(shape.deadline, ticket);
@@ -140,6 +142,7 @@ class request_window {
     entries_.clear();
     deadlines_.clear();
     lanes_ = {};
+    uses_ = {};
     arrivals_.clear();
     queued_bytes_ = blocking_ = 0;
     return all;
@@ -151,6 +154,12 @@ class request_window {
   std::size_t in_flight() const { return lanes_[0].in_flight + lanes_[1].in_flight; }
   std::size_t queued() const { return arrivals_.size(); }
   std::size_t blocking() const { return blocking_; }
+  link_use most_urgent_use() const {
+    auto use = uses_.size() - 1;
+    while (use > 0 && uses_.at(use) == 0)
+      --use;
+    return static_cast<link_use>(use);
+  }
 
  private:
   struct entry {
@@ -173,6 +182,7 @@ class request_window {
     std::size_t extra_slots = 0;
   };
 
+  std::size_t& count_of(link_use use) { return uses_.at(static_cast<std::size_t>(use)); }
   lane& lane_of(const request_shape& shape) { return lanes_[shape.needs_leader ? 1 : 0]; }
 
   // What the window takes at once needs no place in the queue.
@@ -209,6 +219,7 @@ class request_window {
   }
 
   void forget(request_ticket ticket, const entry& done) {
+    --count_of(done.shape.use);
     if (done.shape.blocking) {
       --blocking_;
     } else if (done.sent) {
@@ -226,6 +237,7 @@ class request_window {
   time_point backlogged_since_;        // when there last was none
   std::size_t queued_bytes_ = 0;
   std::size_t blocking_ = 0;  // waiting and in flight
+  std::array<std::size_t, static_cast<std::size_t>(link_use::request) + 1> uses_{};
   std::uint64_t last_ticket_ = 0;
 };
 

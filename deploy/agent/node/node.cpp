@@ -106,6 +106,7 @@ void node::parts::fill_context() {
   auto& context = host.context;
   context.system = host.system.get();
   context.thread = host.threads.front().get();
+  context.timer_thread = config.server ? host.control_thread.get() : context.thread;
   context.datacenter = config.datacenter;
   context.name = config.node_name;
   context.id = data.id;

@@ -85,8 +85,13 @@ struct cluster_view {
   find_raft_peer raft_peer_finder() const;
 };
 
-// Once a second. Call it on `home`.
-void repeat_disk_work(actors::io_thread& home, const std::function<void()>& work);
+// `is_due` runs on `home` and must not block; it spares a worker's wakeups.
+struct periodic_disk_work {
+  std::chrono::seconds period;
+  std::function<void()> work;
+  std::function<bool()> is_due = [] { return true; };
+};
+void repeat_disk_work(actors::io_thread& home, const periodic_disk_work& job);
 
 // The data directory, and a server's log and state.
 struct node_data {
@@ -218,6 +223,7 @@ struct server_actors : node_base, server_handles {
       std::make_shared<actors::replication::status_board>();
   shared_latest<messages::AclReplication> acl_replication =
       make_latest(std::make_shared<const messages::AclReplication>());
+  std::shared_ptr<actors::session::shared_session_core> sessions = {};
   std::shared_ptr<actors::net::socket_claim> peering_claim = {};  // null: this agent does not peer
 
   messages::result<void> start();

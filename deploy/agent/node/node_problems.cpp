@@ -29,7 +29,10 @@ auto persisted_marks(actors::io_thread& home, const std::filesystem::path& data_
   auto marks =
       std::make_shared<actors::latest<messages::ReplacementMarks>>(file->load(server.history()));
   const auto save = [file, marks, &server] { file->save(server.history(), marks->load()); };
-  home.post([&home, save] { repeat_disk_work(home, save); });
+  const auto is_due = [file, marks, &server] {
+    return file->is_due(server.history(), marks->load());
+  };
+  repeat_disk_work(home, {std::chrono::seconds{1}, save, is_due});
   return marks;
 }
 
@@ -60,7 +63,7 @@ void agent_actors::start_problem_monitor() {
   };
   examine();
   auto& home = *host.threads.front();
-  home.post([&home, examine] { repeat_disk_work(home, examine); });
+  repeat_disk_work(home, {std::chrono::seconds{5}, examine});
   const auto server_features = [observed = members.observed,
                                 checks = config.external_checks.enabled] {
     std::vector<std::string> names;

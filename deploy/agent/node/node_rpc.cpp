@@ -129,6 +129,7 @@ void rpc_actors::start_routers() {
       needs.limits = limits;
       needs.searches_for_relays = i == 0;
       needs.signing = signing;
+      needs.sessions = server.sessions;
       needs.prepare_registration = [this](messages::RegisterRequest& request) {
         const auto& state = data.storage.machine->state();
         const auto fenced = storage::enforce_tag_fence(state, request);
@@ -199,7 +200,9 @@ result<void> rpc_actors::start_links() {
   needs.options.consul = actors::consul::make_protocol(
       consul_client_of(config), needs.options.stream_to != nullptr,
       [rejected = security.is_rejected_by_consul](bool is_accepted) { *rejected = !is_accepted; });
-  auto opened = actors::link::start(host.context.on(*host.control_thread), std::move(needs));
+  // A client has no Raft to protect, and a request that stays on one thread wakes no other.
+  auto& home = config.server ? *host.control_thread : *host.threads.front();
+  auto opened = actors::link::start(host.context.on(home), std::move(needs));
   if (!opened)
     return opened.error();
   links = opened->actor;

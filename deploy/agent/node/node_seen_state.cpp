@@ -32,10 +32,13 @@ actors::history::settings history_settings_of(const agent_config& config) {
 
 }  // namespace
 
-void repeat_disk_work(actors::io_thread& home, const std::function<void()>& work) {
+void repeat_disk_work(actors::io_thread& home, const periodic_disk_work& job) {
   const auto now = actors::steady_now();
-  home.post_after(actors::aligned_tick(now, std::chrono::seconds{1}) - now, [&home, work] {
-    actors::run_disk_work(work, [&home, work] { repeat_disk_work(home, work); });
+  home.post_after(actors::aligned_tick(now, job.period) - now, [&home, job] {
+    if (job.is_due())
+      actors::run_disk_work(job.work, [&home, job] { repeat_disk_work(home, job); });
+    else
+      repeat_disk_work(home, job);
   });
 }
 
@@ -61,14 +64,15 @@ void rpc_actors::track_seen_state(actors::link::link_options& options) {
                           files->save(seen, true);
                         seen.reset({}, nullptr);
                       }};
-  auto& home = *host.threads.front();
-  home.post([&home, files, &seen, server = options.server] {
-    repeat_disk_work(home, [files, &seen, server] {
-      files->save(seen, false);
-      if (server != nullptr)
-        files->save_marker(*server);
-    });
-  });
+  const auto save = [files, &seen, server = options.server] {
+    files->save(seen, false);
+    if (server != nullptr)
+      files->save_marker(*server);
+  };
+  const auto is_due = [files, &seen, server = options.server] {
+    return files->is_due(seen, server);
+  };
+  repeat_disk_work(*host.threads.front(), {std::chrono::seconds{1}, save, is_due});
 }
 
 void agent_actors::start_cluster_monitor(std::function<void()> give_up) {

@@ -50,7 +50,10 @@ actors::raft::raft_options raft_options_of(const agent_config& config, const std
   }
   options.election_timeout_min = config.election_timeout();
   options.election_timeout_max = 2 * config.election_timeout();
-  options.heartbeat_interval = config.heartbeat_timeout() / 10;
+  // Heartbeats are most of an idle server's work. Autopilot's last_contact_threshold needs one in
+  // 100 ms.
+  options.heartbeat_interval = std::min<std::chrono::nanoseconds>(config.heartbeat_timeout() / 5,
+                                                                  std::chrono::milliseconds{100});
   return options;
 }
 
@@ -114,7 +117,8 @@ result<void> server_actors::start_raft() {
   raft = std::move(*group);
   host.context.raft_peer = raft.peer;
   host.context.state_machine = raft.state_machine;
-  actors::session::start(host.context, {config.session_ttl_min, raft_threads.get()});
+  sessions = std::make_shared<actors::session::shared_session_core>();
+  actors::session::start(host.context, {config.session_ttl_min, raft_threads.get(), sessions});
   actors::expiry::start(host.context);
   return {};
 }

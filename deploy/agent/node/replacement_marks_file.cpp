@@ -28,10 +28,14 @@ replacement_marks_file::marks replacement_marks_file::load(messages::history_id 
   return loaded;
 }
 
-void replacement_marks_file::save(messages::history_id history, const marks& current) {
+bool replacement_marks_file::is_due(messages::history_id history, const marks& current) const {
   // A server that starts has none for a moment. Outdated marks remain true, and can stay.
-  if (current->marks().empty() || history.cluster == 0 ||
-      (history == saved_history_ && current->version() == saved_version_))
+  return !current->marks().empty() && history.cluster != 0 &&
+         (history != saved_history_ || current->version() != saved_version_);
+}
+
+void replacement_marks_file::save(messages::history_id history, const marks& current) {
+  if (!is_due(history, current))
     return;
   const auto text =
       storage::with_checksum_line({{"cluster_id", std::to_string(history.cluster)},

@@ -19,6 +19,7 @@ class replacement_marks_file {
 
   // Marks are log indexes, so those of another history would hide failures. They are ignored.
   marks load(messages::history_id history) const;
+  bool is_due(messages::history_id history, const marks& current) const;
   // It may block.
   void save(messages::history_id history, const marks& current);
 

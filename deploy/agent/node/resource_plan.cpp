@@ -69,7 +69,7 @@ resource_plan plan_resources(const host_resources& host, bool is_server, std::si
   const auto affordable =
       std::min<std::uint64_t>({host.cores, workers, host.tasks / tasks_per_io_thread});
   if (io_threads == 0)
-    io_threads = std::clamp<std::uint64_t>(affordable, 1, is_server ? 8 : 2);
+    io_threads = is_server ? std::clamp<std::uint64_t>(affordable, 1, 8) : 1;
   const auto share = host.memory_bytes / 4;
   return {.io_threads = io_threads,
           .scheduler_threads = std::clamp<std::size_t>(io_threads, 2, 8),

@@ -134,6 +134,14 @@ void seen_state_files::load(actors::seen_state& into) {
   }
 }
 
+bool seen_state_files::is_due(const actors::seen_state& from, const actors::leadership* server) {
+  if (server != nullptr && (has_marker_ || from.relayed_index() > server->shown_index()))
+    return true;
+  return std::ranges::any_of(from.cores(), [this](const auto& each) {
+    return is_save_due(saved_[each.first], each.second.known());
+  });
+}
+
 void seen_state_files::save(const actors::seen_state& from, bool all) {
   const auto clock_step = history::instant(actors::unix_now_ns() / 1'000'000) -
                           from.instant_of(actors::seen_state::clock::now());

@@ -23,6 +23,8 @@ class seen_state_files {
   seen_state_files(std::filesystem::path data_dir, std::string datacenter, std::string node_id);
 
   void load(actors::seen_state& into);
+  // Whether save() or save_marker() has work. It does not block. `server` is null on a client.
+  bool is_due(const actors::seen_state& from, const actors::leadership* server);
   // Writes what has changed, or with `all` everything. It may block.
   void save(const actors::seen_state& from, bool all);
   // Writes or removes the marker that has_served_newer_state() reads. It may block.

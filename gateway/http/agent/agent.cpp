@@ -86,11 +86,13 @@ result<m::MembersQuery> agent_members::parse(api_request& http) {
   *query.mutable_context() = caller_of(http);
   query.set_filter(std::string(http.value("filter")));
   query.set_wan(!http.value("wan").empty());
+  query.set_pretty(http.pretty);
   return query;
 }
 
-api_response agent_members::render(m::Members& answer, const api_request& http) {
-  return with_acl_filter_header(array_response(answer.members(), http), answer.filtered());
+api_response agent_members::render(m::MembersJson& answer, const api_request& /*http*/) {
+  return with_acl_filter_header(json_text_response(std::move(*answer.mutable_json())),
+                                answer.filtered());
 }
 
 result<m::LeaveRequest> agent_leave::parse(api_request& http) {

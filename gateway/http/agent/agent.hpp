@@ -21,7 +21,7 @@ struct agent_self {
 
 struct agent_members {
   using message = m::MembersQuery;
-  using reply = m::Members;
+  using reply = m::MembersJson;
   static constexpr auto ask = target::self;
   static m::result<message> parse(api_request& http);
   static api_response render(reply& answer, const api_request& http);

@@ -43,10 +43,13 @@ result<m::AgentMetricsQuery> agent_metrics::parse(api_request& http) {
   m::AgentMetricsQuery query;
   *query.mutable_context() = caller_of(http);
   query.set_prometheus(wants_prometheus(http));
+  query.set_as_json(!query.prometheus() && !http.pretty);
   return query;
 }
 
 api_response agent_metrics::render(m::AgentMetrics& answer, const api_request& http) {
+  if (!answer.json().empty())
+    return json_text_response(std::move(*answer.mutable_json()));
   if (!wants_prometheus(http))
     return json_response(answer, http.pretty);
   if (answer.prometheus_is_off())

@@ -17,7 +17,7 @@ class seen_state_test : public testing::Test {
     next_.set_cluster_id(at.cluster_id);
     next_.set_generation(at.generation);
     next_.set_policy_index(at.index);
-    seen_.note(datacenter, next_, 0s, now_);
+    seen_.note(datacenter, next_, "s1", now_);
     next_.Clear();
     messages::SeenState sent;
     seen_.describe(datacenter, {}, sent);
@@ -65,6 +65,35 @@ TEST_F(seen_state_test, a_restart_keeps_the_index_and_the_cluster) {
   seen_.restore("dc1", stored);
   EXPECT_EQ(hear_only({8, 0, 3}).cluster_id, 7U);
   EXPECT_EQ(hear({7, 0, 40}).index, 50U);
+}
+
+TEST_F(seen_state_test, a_report_stays_current_until_a_second_after_the_next_is_due) {
+  hear({7, 0, 1});
+  seen_.expect_report("s1", 4s, now_);
+  EXPECT_EQ(seen_.age(now_ + 4999ms), 0s);
+  EXPECT_EQ(seen_.age(now_ + 5s), 5s);
+  seen_.expect_report("s1", 4s, now_ + 4s);  // asking again is no report
+  EXPECT_EQ(seen_.age(now_ + 5s), 5s);
+}
+
+TEST_F(seen_state_test, a_request_or_a_lost_connection_leaves_only_the_usual_two_seconds) {
+  hear({7, 0, 1});
+  seen_.expect_report("s1", 4s, now_);
+  seen_.expect_report("s2", 0s, now_);
+  EXPECT_EQ(seen_.age(now_ + 4s), 0s);
+  seen_.expect_report("s1", 0s, now_ + 1s);
+  EXPECT_EQ(seen_.age(now_ + 2999ms), 0s);
+  EXPECT_EQ(seen_.age(now_ + 3s), 3s);
+}
+
+TEST_F(seen_state_test, an_outdated_server_gets_no_time_for_a_pause) {
+  hear({7, 0, 1});
+  seen_.expect_report("s1", 4s, now_);
+  now_ += 3s;
+  next_.set_lag_ms(2500);
+  hear({7, 0, 1});
+  seen_.expect_report("s1", 4s, now_);
+  EXPECT_EQ(seen_.age(now_), 2500ms);
 }
 
 TEST_F(seen_state_test, the_age_is_that_of_the_most_current_local_server) {

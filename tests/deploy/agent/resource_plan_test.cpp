@@ -57,7 +57,7 @@ TEST(resource_plan, follows_the_role_the_limits_and_the_setting) {
   };
   using plan = std::array<std::size_t, 4>;
   EXPECT_EQ(of(large, true), (plan{8, 8, 4, 512}));
-  EXPECT_EQ(of(large, false), (plan{2, 2, 4, 256}));
+  EXPECT_EQ(of(large, false), (plan{1, 2, 4, 256}));
   EXPECT_EQ(of(large, false), of({.cores = 2}, false));
   EXPECT_EQ(of(large, false, 16), (plan{16, 8, 4, 256}));
   EXPECT_EQ(of({.cores = 128, .tasks = 100}, true), (plan{4, 4, 4, 512}));

@@ -139,14 +139,16 @@ actors::router::router_needs agent::router_needs() const {
 }
 
 void agent::start_routers() {
+  const actors::session::session_keeper_settings sessions{.ttl_min = 1s, .threads = &running};
   if (is_server())
-    actors::session::start(node_, {.ttl_min = 1s, .threads = &running});
+    actors::session::start(node_, sessions);
   for (std::size_t i = 0; i < process::io_threads; ++i) {
     auto needs = router_needs();
     needs.handlers = handlers_[i];
 
     if (is_server()) {
       needs.searches_for_relays = i == 0;
+      needs.sessions = sessions.core;
       start_readers(running.thread(i), needs);
       continue;
     }

@@ -36,9 +36,9 @@ struct mixed_pool {
       consul.on_stats(
           object({{"LastContact", "0"}, {"LastTerm", consul_term}, {"LastIndex", consul_index}}));
       if (consul_runs)
-        seen.note("dc1", consul.state(), 0s, now);
+        seen.note("dc1", consul.state(), "s1", now);
       if (troupe_runs)
-        seen.note("dc1", troupe, 0s, now);
+        seen.note("dc1", troupe, "s1", now);
       seen.with_core("dc1", [at = seen.instant_of(now)](auto& core) { core.on_survey(at, at); });
     }
     describe(troupe_runs);

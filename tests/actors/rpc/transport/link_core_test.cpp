@@ -27,9 +27,9 @@ struct link_core_test : testing::Test {
   link_core core{{}, random};
   time_point now{};
 
-  link_output after(nanoseconds time, bool awaited = false) {
+  link_output after(nanoseconds time, link_use use = link_use::none) {
     now += time;
-    core.tick(now, awaited);
+    core.tick(now, use);
     return core.take_output();
   }
   int pings_until_hang_up() {
@@ -39,7 +39,7 @@ struct link_core_test : testing::Test {
     return pings;
   }
   void bring_up() {
-    core.want(now);
+    core.want(now, link_use::request);
     std::ignore = core.take_output();
     core.on_up(now);
   }
@@ -47,9 +47,9 @@ struct link_core_test : testing::Test {
 
 TEST_F(link_core_test, dials_when_wanted_and_not_before) {
   EXPECT_FALSE(after(1h).dial);
-  EXPECT_TRUE(core.want(now));
+  EXPECT_TRUE(core.want(now, link_use::request));
   EXPECT_TRUE(core.take_output().dial);
-  EXPECT_TRUE(core.want(now));
+  EXPECT_TRUE(core.want(now, link_use::request));
   EXPECT_FALSE(core.take_output().dial);
 }
 
@@ -67,7 +67,7 @@ TEST_F(link_core_test, stays_up_as_long_as_answers_come) {
   bring_up();
   for (int i = 0; i < 100; ++i) {
     EXPECT_TRUE(after(250ms).ping);
-    core.on_pong(now);
+    core.on_pong(now, link_use::request);
   }
   EXPECT_EQ(core.state(), link_state::up);
 }
@@ -75,7 +75,7 @@ TEST_F(link_core_test, stays_up_as_long_as_answers_come) {
 TEST_F(link_core_test, waits_longer_for_a_server_that_has_just_been_slow) {
   bring_up();
   EXPECT_TRUE(after(250ms).ping && after(250ms).ping);
-  core.on_pong(now);
+  core.on_pong(now, link_use::request);
   EXPECT_EQ(pings_until_hang_up(), 12);
   now += 30s;
   bring_up();
@@ -83,10 +83,10 @@ TEST_F(link_core_test, waits_longer_for_a_server_that_has_just_been_slow) {
 }
 
 TEST_F(link_core_test, backs_off_longer_after_each_failure_up_to_the_limit) {
-  ASSERT_TRUE(core.want(now));
+  ASSERT_TRUE(core.want(now, link_use::request));
   for (int i = 0; i < 10; ++i) {
     core.on_lost(now);
-    EXPECT_FALSE(core.want(now));
+    EXPECT_FALSE(core.want(now, link_use::request));
     const auto wait = core.next_deadline() - now;
     EXPECT_GE(wait, std::min<nanoseconds>(50ms * (1 << i), 1s));
     EXPECT_LE(wait, std::min<nanoseconds>(75ms * (1 << i), 1500ms));
@@ -95,7 +95,7 @@ TEST_F(link_core_test, backs_off_longer_after_each_failure_up_to_the_limit) {
 }
 
 TEST_F(link_core_test, does_not_dial_again_what_nobody_wants_any_more) {
-  core.want(now);
+  core.want(now, link_use::request);
   std::ignore = core.take_output();
   core.on_lost(now);
   EXPECT_FALSE(after(10s).dial);
@@ -107,7 +107,7 @@ TEST_F(link_core_test, hangs_up_what_nobody_used_for_a_while) {
   link_output output;
   for (int i = 0; i < 1000 && output.hang_up == link_output::reason::none; ++i) {
     output = after(250ms);
-    core.on_pong(now);
+    core.on_pong(now, link_use::request);
   }
   EXPECT_EQ(output.hang_up, link_output::reason::unused);
   EXPECT_EQ(core.state(), link_state::idle);
@@ -117,8 +117,8 @@ TEST_F(link_core_test, hangs_up_what_nobody_used_for_a_while) {
 TEST_F(link_core_test, keeps_what_somebody_waits_on) {
   bring_up();
   for (int i = 0; i < 1000; ++i) {
-    EXPECT_TRUE(after(250ms, true).ping);
-    core.on_pong(now);
+    EXPECT_TRUE(after(250ms, link_use::background).ping);
+    core.on_pong(now, link_use::request);
   }
   EXPECT_EQ(core.state(), link_state::up);
 }
@@ -127,19 +127,67 @@ TEST_F(link_core_test, in_a_large_pool_pings_rarely_until_something_is_sent) {
   core.set_options(scaled_for_pool({}, 10'000));
   bring_up();
   EXPECT_TRUE(after(1s).ping);
-  core.on_pong(now);
+  core.on_pong(now, link_use::watch);
   EXPECT_FALSE(after(3999ms).ping);
   EXPECT_TRUE(after(1ms).ping);
-  core.on_pong(now);
-  core.want(now);
+  core.on_pong(now, link_use::watch);
+  core.want(now, link_use::request);
   for (int i = 0; i < 3; ++i)
     EXPECT_TRUE(after(1s).ping);
   EXPECT_EQ(after(1s).hang_up, link_output::reason::missed_pings);
 }
 
+TEST_F(link_core_test, pings_as_often_as_its_most_urgent_use_needs) {
+  bring_up();
+  for (const auto& [use, pause] : {std::pair<link_use, nanoseconds>{link_use::none, 4s},
+                                   {link_use::background, 4s},
+                                   {link_use::watch, 1s},
+                                   {link_use::request, 250ms}}) {
+    ASSERT_TRUE(after(core.next_deadline() - now, use).ping);
+    core.on_pong(now, use);
+    EXPECT_EQ(core.next_deadline() - now, pause);
+  }
+}
+
+// Continuous pings would take 750 ms to 1 s.
+TEST_F(link_core_test, a_request_on_a_quiet_connection_finds_a_hung_peer_within_875_ms) {
+  bring_up();
+  core.on_pong(now, link_use::background);
+  const auto sent = now += 1s;
+  while (core.state() == link_state::up) {
+    core.want(now, link_use::request);  // more requests neither hasten nor delay it
+    after(core.next_deadline() - now, link_use::request);
+  }
+  EXPECT_EQ(now - sent, 875ms);
+}
+
+TEST_F(link_core_test, responses_replace_all_pings_but_those_that_keep_the_connection_open) {
+  bring_up();
+  int pings = 0;
+  for (int i = 0; i < 4000; ++i) {
+    core.want(now, link_use::request);
+    pings += after(10ms, link_use::request).ping ? 1 : 0;
+    core.on_pong(now, link_use::none);
+  }
+  EXPECT_EQ(pings, 40s / 4s);
+}
+
+TEST_F(link_core_test, a_stream_of_one_way_messages_needs_a_ping_a_second) {
+  bring_up();
+  int pings = 0;
+  for (int i = 0; i < 100; ++i) {
+    core.want(now, link_use::watch);
+    if (after(100ms).ping) {
+      ++pings;
+      core.on_pong(now, link_use::none);
+    }
+  }
+  EXPECT_EQ(pings, 10);
+}
+
 TEST_F(link_core_test, waits_longer_for_each_dial_that_timed_out) {
   for (const auto expected : {1s, 2s, 4s, 8s, 10s, 10s}) {
-    ASSERT_TRUE(core.want(now));
+    ASSERT_TRUE(core.want(now, link_use::request));
     EXPECT_EQ(core.dial_timeout(), expected);
     EXPECT_EQ(core.connect_timeout(), 2s);
     EXPECT_EQ(after(expected).hang_up, link_output::reason::timed_out);
@@ -147,24 +195,24 @@ TEST_F(link_core_test, waits_longer_for_each_dial_that_timed_out) {
   }
   bring_up();
   core.on_lost(now);
-  core.want(now + 1min);
+  core.want(now + 1min, link_use::request);
   EXPECT_EQ(core.dial_timeout(), 1s);
 }
 
 TEST_F(link_core_test, requests_do_not_wait_longer_for_a_dial_that_may_take_longer) {
-  core.want(now);
+  core.want(now, link_use::request);
   EXPECT_EQ(after(1s).hang_up, link_output::reason::timed_out);
-  EXPECT_TRUE(core.want(now += 1min));
+  EXPECT_TRUE(core.want(now += 1min, link_use::request));
   EXPECT_EQ(core.next_deadline(), now + 1s);
   EXPECT_TRUE(after(1s).dial_is_late);
-  EXPECT_FALSE(core.want(now));
+  EXPECT_FALSE(core.want(now, link_use::request));
   EXPECT_EQ(core.state(), link_state::dialling);
   core.on_up(now);
-  EXPECT_TRUE(core.want(now));
+  EXPECT_TRUE(core.want(now, link_use::request));
 }
 
 TEST_F(link_core_test, a_long_path_gets_more_time_for_its_first_dial_and_for_pings) {
-  core.want(now);
+  core.want(now, link_use::request);
   core.on_connected(600ms);
   EXPECT_EQ(core.next_deadline(), now + 8 * 600ms);
   core.on_up(now += 1800ms);
@@ -179,7 +227,7 @@ TEST_F(link_core_test, pings_measure_a_path_that_tcp_does_not_see_up_to_a_limit)
 }
 
 TEST_F(link_core_test, one_prompt_pong_undoes_what_a_stall_added) {
-  core.want(now);
+  core.want(now, link_use::request);
   core.on_up(now += 900ms);
   core.on_round_trip(5s);
   core.on_round_trip(1ms);
@@ -189,10 +237,11 @@ TEST_F(link_core_test, one_prompt_pong_undoes_what_a_stall_added) {
 TEST(scaled_for_pool, leaves_small_pools_alone_and_never_outlasts_a_servers_timeouts) {
   const link_core_options base;
   const auto small = scaled_for_pool(base, 625);
-  EXPECT_EQ(small.quiet_ping_interval, base.quiet_ping_interval);
+  EXPECT_EQ(small.watch_ping_interval, base.watch_ping_interval);
   EXPECT_EQ(small.dial_timeout, base.dial_timeout);
   const auto huge = scaled_for_pool(base, 1'000'000);
-  EXPECT_LT(2 * huge.quiet_ping_interval, messages::limits::link_inbound_silence_max);
+  EXPECT_LT(2 * std::max(huge.watch_ping_interval, huge.idle_ping_interval),
+            messages::limits::link_inbound_silence_max);
   EXPECT_LT(2 * huge.ping_interval, std::chrono::seconds{10})
       << "the default rpc_handshake_timeout";
 }
@@ -247,6 +296,25 @@ TEST(request_window, requests_that_wait_for_a_leader_delay_no_stale_read) {
   window.set_leaderless(true);
   EXPECT_TRUE(window.next());
   EXPECT_FALSE(window.next());
+}
+
+TEST(request_window, knows_the_most_urgent_use_of_what_is_unanswered) {
+  request_window<int> window({});
+  const auto add = [&](link_use use) {
+    int held = 0;
+    return window.admit(held, {.blocking = true, .deadline = time_point::max(), .use = use});
+  };
+  add(link_use::background);
+  const auto request = add(link_use::request);
+  const auto watch = add(link_use::watch);
+  ASSERT_TRUE(request && watch);
+  EXPECT_EQ(window.most_urgent_use(), link_use::request);
+  window.finish(*request);
+  EXPECT_EQ(window.most_urgent_use(), link_use::watch);
+  window.finish(*watch);
+  EXPECT_EQ(window.most_urgent_use(), link_use::background);
+  window.drain();
+  EXPECT_EQ(window.most_urgent_use(), link_use::none);
 }
 
 TEST(request_window, a_burst_may_wait_longer_than_a_lasting_backlog) {
