@@ -80,6 +80,15 @@ def cpu_seconds(process: subprocess.Popen[bytes]) -> float:
     return time.clock_gettime(~process.pid << 3 | 2)
 
 
+def wakeups(process: subprocess.Popen[bytes]) -> int:
+    """How often its threads have gone to sleep. Those that have ended no longer count."""
+    total = 0
+    for thread in pathlib.Path(f"/proc/{process.pid}/task").iterdir():
+        with contextlib.suppress(FileNotFoundError, ProcessLookupError):
+            total += int(re.findall(r"\nvoluntary_ctxt_switches:\s+(\d+)", (thread / "status").read_text())[0])
+    return total
+
+
 def memory_bytes(process: subprocess.Popen[bytes], field: str) -> int:
     return int(re.findall(rf"{field}:\s+(\d+) kB", pathlib.Path(f"/proc/{process.pid}/status").read_text())[0]) * 1024
 

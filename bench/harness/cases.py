@@ -5,7 +5,7 @@ from dataclasses import dataclass, field
 from functools import partial
 from typing import Any
 
-from . import changing, client_agent, interference, lifecycle, repeated, typical_host, watching
+from . import changing, client_agent, interference, lifecycle, lone, repeated, typical_host, watching
 from .agents import Agent
 from .cluster import Cluster, Setup
 from .measuring import Load
@@ -26,8 +26,9 @@ class Case:
     name: str
     load: Load
     rows: dict[str, str]  # the title of each figure; {size} is --size, and {keys} twice that
-    chart: str = ""  # the heading under which the chart shows the first row
+    chart: str = ""  # the heading under which the chart shows the first rows
     target: Target = Cluster.leader
+    charted: int = 1  # how many of its rows the chart shows
     published: bool = True  # the others run only if they or their group are named
 
 
@@ -45,19 +46,25 @@ MODES = {
     "plain": Mode("Plain"),
     "secure": Mode("TLS and ACLs", {"tls": True, "acl": True}),
     "client": Mode("Through a client agent", target=Cluster.client),
+    "secure-client": Mode("Through a client, with TLS and ACLs", {"tls": True, "acl": True}, Cluster.client),
+    "five": Mode("Five servers", {"servers": 5}),
     "large": Mode("Ten times the data", LARGE),
     "large-client": Mode("Ten times, through a client agent", LARGE, Cluster.client),
     "acl": Mode("ACLs", {"acl": True}),
     "tls": Mode("TLS", {"tls": True}),
-    "default-timing": Mode("Default Raft timing", {"raft_multiplier": 5}),
+    "equal-timing": Mode("Both with a timeout of 1 s", {"raft_multiplier": 10, "consul_raft_multiplier": 1}),
+    "production-timing": Mode("troupe's default, and Consul tuned for production", {"raft_multiplier": 5, "consul_raft_multiplier": 1}),
+    "default-timing": Mode("Both with their defaults", {"raft_multiplier": 5}),
     "hashing": Mode("A state check every second", {"state_check_interval": "1s"}),
 }
-CACHED, UNCACHED, WRITES, WATCHES, OTHER = HEADINGS = (
+IDLE, LONE, CACHED, UNCACHED, WRITES, WATCHES, OTHER = HEADINGS = (
+    "All day",
+    "One request at a time",
     "Cached reads: the same requests, unchanged data",
     "Uncached reads: changed data, or a new query",
     "Writes",
     "Watches",
-    "Memory, client agents and failover",
+    "Memory, and failover at equal timeouts",
 )
 GET, PUT = http_load("GET"), http_load("PUT")
 
@@ -89,11 +96,33 @@ def stream_case(name: str, path: str) -> Case:
     return Case(f"stream-{name}", partial(client_agent.change_stream, path=f"/v1/{path}"), rows)
 
 
+def lone_case(name: str, request: lone.Request, title: str) -> Case:
+    return Case(f"lone-{name}", partial(lone.measure, request=request), cpu(title), LONE)
+
+
+ROLES = ("client", "follower", "leader")
+IDLE_ROWS = {f"{role}_us": f"An idle {role}, CPU per second" for role in ROLES}
+IDLE_ROWS |= {f"{role}_wakeups": f"An idle {role}, wakeups" for role in ROLES} | {"megabytes": "An idle client, anonymous memory"}
+ALL_DAY = [
+    Case("idle", client_agent.idle, IDLE_ROWS, IDLE, charted=len(ROLES)),
+    Case("host", partial(client_agent.steady, services=20), all_day("A client with 20 services and DNS"), IDLE, Cluster.client),
+]
+LONE_REQUESTS = [
+    lone_case("get", lone.kv_get, "KV GET"),
+    lone_case("health", lone.health, "Health of 3 instances"),
+    lone_case("dns", lone.dns, "DNS lookup"),
+    lone_case("put", lone.kv_put, "KV PUT"),
+    lone_case("ttl", lone.ttl_pass, "TTL pass"),
+    lone_case("renew", lone.renewal, "Session renewal"),
+    lone_case("register", lone.registration, "Register a service"),
+    Case("command", lone.command, cpu("The process `kv get`"), LONE),
+    Case("floor", lone.bare_server, cpu("For comparison: a bare epoll server")),
+]
 ONE_SERVER = [
     Case("get", GET, cpu("KV GET"), CACHED),
-    Case("services", http_load("GET", "/v1/agent/services"), cpu("`agent/services`")),
-    Case("health", http_load("GET", "/v1/health/service/web?passing"), cpu("Health of 10 instances"), CACHED),
-    Case("dns", repeated.dns, cpu("DNS lookup"), CACHED),
+    Case("services", http_load("GET", "/v1/agent/services"), cpu("`agent/services`, cached")),
+    Case("health", http_load("GET", "/v1/health/service/web?passing"), cpu("Health of 10 instances, cached"), CACHED),
+    Case("dns", repeated.dns, cpu("DNS lookup of one name, cached"), CACHED),
     Case("put", PUT, cpu("KV PUT"), WRITES),
     Case("lone", http_load("PUT", KEY, 1), cpu("KV PUT on one connection") | latency("KV PUT on one connection")),
     Case("lock", repeated.locks, latency("Lock or release")),
@@ -114,9 +143,9 @@ CHANGING = [
     Case("value", changing.large_value, cpu("PUT of 100 KB"), WRITES),
 ]
 CLIENT_AGENT = [
-    Case("idle", client_agent.steady, all_day("An idle client agent")),
-    Case("host", partial(client_agent.steady, services=20), all_day("A client with 20 services and DNS"), OTHER),
-    Case("checks", partial(client_agent.steady, services=100, interval="1s"), all_day("100 HTTP checks a second"), published=False),
+    Case(
+        "checks", partial(client_agent.steady, services=100, interval="1s", ttl=False), all_day("100 HTTP checks a second"), published=False
+    ),
     Case("filters", client_agent.filtered_reads, {"megabytes": "After 60 filtered reads of {size} instances, anonymous memory"}),
 ]
 STREAMS = [
@@ -131,9 +160,10 @@ FANOUT = [
     Case("fanout-large", lambda turn: watching.fanout(turn, turn.cluster.large), per_agent("{size}"), WATCHES),
 ]
 HOST_ROWS = {"client_us": "A typical host, client CPU per second", "server_us": "The same, server CPU", "megabytes": "The same, memory"}
+TRIAL_WATCH_ROWS = {name: f"In a trial: {title[0].lower()}{title[1:]}" for name, title in per_agent("{size}").items()}
 TRIAL = [
     Case("trial-host", typical_host.steady_load, HOST_ROWS),
-    Case("trial-watch", lambda turn: watching.fanout(turn, turn.cluster.large), per_agent("{size}")),
+    Case("trial-watch", lambda turn: watching.fanout(turn, turn.cluster.large), TRIAL_WATCH_ROWS),
 ]
 STEP = "Replace an instance under watches and DNS"
 DEPLOYMENT = [
@@ -149,6 +179,7 @@ DATACENTER = [
 ]
 LEADERSHIP = [
     Case("failover", lifecycle.failover, latency("Leader killed to next write"), OTHER, Cluster.follower),
+    Case("silent-failover", lifecycle.silent_failover, latency("Leader goes silent to next write"), OTHER, Cluster.follower),
     Case("client-failover", lifecycle.failover, latency("Leader killed to a client's write"), target=Cluster.client, published=False),
     Case("elections", repeated.elections, {"election_count": "Elections under writes"}, target=Cluster.client, published=False),
     Case("bootstrap", lifecycle.bootstrap, latency("Last server's start to first write"), published=False),
@@ -174,6 +205,13 @@ STATE_CHECKS = [Case("checked-put", repeated.writes_with_state_checks, rate("KV 
 
 THREE = Setup(servers=3, clients=1)
 GROUPS = {
+    "all_day": Group("All day", Setup(servers=3, clients=1, raft_multiplier=5), ["plain", "secure", "five"], ALL_DAY),
+    "one_at_a_time": Group(
+        "One request at a time",
+        Setup(clients=1, raft_multiplier=5, services=1),
+        ["plain", "secure", "client", "secure-client"],
+        LONE_REQUESTS,
+    ),
     "one_server": Group("One server", Setup(), ["plain", "secure"], ONE_SERVER),
     "changing": Group(
         "Changing data", Setup(clients=1, instances=1, listed_keys=2), ["plain", "client", "large", "large-client"], CHANGING
@@ -184,9 +222,9 @@ GROUPS = {
     "fanout": Group("Ten watching agents", Setup(clients=10, instances=1), ["plain"], FANOUT),
     "deployment": Group("A rolling deployment", Setup(clients=3, instances=1), ["plain"], DEPLOYMENT),
     "datacenter": Group("Three servers", THREE, ["plain", "secure"], DATACENTER),
-    "leadership": Group("Failover", THREE, ["plain", "secure", "default-timing"], LEADERSHIP),
+    "leadership": Group("Failover", THREE, ["equal-timing", "production-timing", "default-timing"], LEADERSHIP),
     "between_datacenters": Group("Between datacenters", Setup(remote=True), ["plain"], BETWEEN_DATACENTERS),
-    "trial": Group("Clients of the baseline's server", Setup(clients=5, instances=1, baseline_servers=True), ["secure"], TRIAL, False),
+    "trial": Group("Clients of the baseline's server", Setup(clients=5, instances=1, baseline_servers=True), ["secure"], TRIAL),
     "access_control": Group("The cost of ACLs", Setup(clients=1), ["plain", "acl"], ACCESS_CONTROL, False),
     "sealed": Group("The cost of TLS", Setup(servers=3), ["plain", "tls"], TLS, False),
     "state_checks": Group("State checks", Setup(3, listed_keys=100, state_check_interval="0s"), ["plain", "hashing"], STATE_CHECKS, False),

@@ -11,10 +11,6 @@ from .sweep_report import median_ratio, worst_first
 
 WIDTH, LABELS, TOP, ROW, BAR = 860, 420, 70, 19, 12
 BETTER, WORSE, INK = "#3b7dd8", "#d9822b", "#7d8590"
-CONSUL_NOTES = (
-    "Failover mostly compares timeouts: at the same raft_multiplier, troupe's are a tenth of Consul's.",
-    "troupe's clients under Consul's servers have worse results than the published run: see bench/figures.md.",
-)
 Line = tuple[str, list[float]]  # a row with its ratio in each column, or a heading with none
 
 
@@ -27,15 +23,15 @@ def lines_of(run: Run) -> list[Line]:
     compared = [(each, ratio) for each in run.results if (ratio := each.ratio)]
     require(compared and not run.failures, "a chart needs a baseline, and a run without failures")
     lines: list[Line] = []
-    if swept := worst_first(run.sweep):
-        heading = f"Every route and kind of DNS query ({len({row.request for row in swept})} requests, two sizes)"
-        lines += [(heading, []), ("Median, CPU", [median_ratio(swept)]), (f"Worst: {swept[0].request}", [swept[0].ratio])]
     for heading in HEADINGS:
         rows: dict[str, list[float]] = {}
         for each, ratio in compared:
             if each.chart == heading:
                 rows.setdefault(each.row, []).append(ratio)
         lines += [(heading, []), *rows.items()] if rows else []
+    if swept := worst_first(run.sweep):
+        heading = f"Every route and kind of DNS query ({len({row.request for row in swept})} requests, two sizes)"
+        lines += [(heading, []), ("Median, CPU", [median_ratio(swept)]), (f"Worst: {swept[0].request}", [swept[0].ratio])]
     worst, ratio = min(compared, key=lambda pair: pair[1])
     return [*lines, (f"Worst of this run's {len(compared)} {'other ' if swept else ''}results ({worst.column})", []), (worst.row, [ratio])]
 
@@ -52,7 +48,7 @@ def draw(run: Run) -> str:
 
     title = f"The advantage of {' over '.join(run.names)} (1 is equal; logarithmic)"
     parts = [f"<title>{escape(title)}</title>", text(8, 18, title, weight="bold")]
-    parts.append(text(8, 37, "A line spans a row's variants: TLS and ACLs, through a client agent, ten times the data, or Raft timing."))
+    parts.append(text(8, 37, "A line spans a row's variants: TLS and ACLs, through a client agent, more data or servers, other Raft timeouts."))
     parts.append(text(8, 55, f"Commit {run.facts['Commit']}; build: {run.facts['Build']}; {run.facts['Machine'].split(',')[0]}"))
     for power in range(low, high + 1):
         x = x_of(2**power)
@@ -71,9 +67,6 @@ def draw(run: Run) -> str:
         if len(each) > 1:
             parts.append(f'<path d="M{x_of(min(each)):.0f} {y + 2}v8m0 -4H{x_of(max(each)):.0f}m0 -4v8" stroke="{INK}" stroke-width="2"/>')
     height = bottom + 26
-    if run.names[-1].startswith("Consul"):
-        parts += [text(8, height + ROW * place, note) for place, note in enumerate(CONSUL_NOTES, 1)]
-        height += ROW * len(CONSUL_NOTES) + 8
     size = f'width="{WIDTH}" height="{height}" viewBox="0 0 {WIDTH} {height}"'
     head = f'<svg xmlns="http://www.w3.org/2000/svg" {size} role="img" font-family="sans-serif" font-size="13" fill="{INK}">'
     return "\n".join([head, *parts, "</svg>", ""])

@@ -1,4 +1,4 @@
-"""What one client agent costs: all day, for a change stream, and after large reads."""
+"""What an agent costs: all day, and a client for a change stream and after large reads."""
 
 import contextlib
 import http.server
@@ -7,13 +7,14 @@ import threading
 import time
 from collections.abc import Iterator
 
-from .agents import HOST, TIMEOUT, memory_bytes, require, wait_for
+from .agents import HOST, TIMEOUT, memory_bytes, require, wait_for, wakeups
 from .changing import REGISTER
 from .data import count_instances, new_version
 from .measuring import CpuMeter, Figures, Round, cpu_us, settle
 from .watching import look_up
 
 LOOKUPS_PER_SECOND = 5
+PASS_SECONDS = 10
 SLOW_ROUND = 14  # a default round is then one check interval
 FILTERS = 60
 
@@ -24,30 +25,53 @@ class Healthy(http.server.BaseHTTPRequestHandler):
 
 
 @contextlib.contextmanager
-def checked_services(turn: Round, count: int, interval: str) -> Iterator[None]:
+def checked_services(turn: Round, count: int, interval: str, ttl: bool) -> Iterator[None]:
     with http.server.HTTPServer((HOST, 0), Healthy) as target:
         threading.Thread(target=target.serve_forever, args=[0.05], daemon=True).start()
-        check = {"HTTP": f"http://{HOST}:{target.server_port}/", "Interval": interval, "Status": "passing"}
+        checks = [{"HTTP": f"http://{HOST}:{target.server_port}/", "Interval": interval}] + [{"TTL": "1m"}] * ttl
         for n in range(count):
-            turn.target.request("/v1/agent/service/register", {"Name": f"checked-{n}", "Port": 8080, "Check": check})
+            service = {"Name": f"app-{n}", "Port": 8080, "Checks": [each | {"Status": "passing"} for each in checks]}
+            turn.target.request("/v1/agent/service/register", service)
         if turn.seconds * SLOW_ROUND >= 1:  # a check's first result is a write
             wait_for(lambda: turn.target.request("/v1/agent/checks").count(b"200 OK") == count, "the first results", 0.2)
         yield
         require(b'"critical"' not in turn.target.request("/v1/agent/checks"), "a check has failed")
         for n in range(count):
-            turn.target.request(f"/v1/agent/service/deregister/checked-{n}", b"")
+            turn.target.request(f"/v1/agent/service/deregister/app-{n}", b"")
         target.shutdown()
 
 
-def steady(turn: Round, services: int = 0, interval: str = "10s") -> Figures:
-    """A host with services also makes DNS lookups."""
-    with checked_services(turn, services, interval), socket.socket(type=socket.SOCK_DGRAM) as resolver:
+def idle(turn: Round) -> Figures:
+    """A client, a follower and the leader in the same window. The figures are per second."""
+    agents = {"client": turn.cluster.client(), "follower": turn.cluster.follower(), "leader": turn.cluster.leader()}
+
+    def counters() -> Figures:
+        used = {f"{role}_us": cpu_us([agent]) for role, agent in agents.items()}
+        return used | {f"{role}_wakeups": wakeups(agent.process) for role, agent in agents.items()}
+
+    settle(turn.cluster.agents)
+    began, before = time.monotonic(), counters()
+    time.sleep(turn.seconds * SLOW_ROUND)
+    rates = {name: (value - before[name]) / (time.monotonic() - began) for name, value in counters().items()}
+    return rates | {"megabytes": memory_bytes(agents["client"].process, "RssAnon") / 1e6}
+
+
+def steady(turn: Round, services: int, interval: str = "10s", ttl: bool = True) -> Figures:
+    """A host that also makes DNS lookups. With `ttl`, each service has a TTL check too, which it passes every 10 s."""
+    with contextlib.ExitStack() as stack:
+        stack.enter_context(checked_services(turn, services, interval, ttl))
+        application = stack.enter_context(turn.target.connect(turn.cluster.token))
+        resolver = stack.enter_context(socket.socket(type=socket.SOCK_DGRAM))
         resolver.settimeout(TIMEOUT)
         settle([turn.target])
-        began, before = time.monotonic(), cpu_us([turn.target])
+        began, before, passes = time.monotonic(), cpu_us([turn.target]), 0
         while time.monotonic() < began + turn.seconds * SLOW_ROUND:
-            look_up(resolver, [turn.target], [turn.cluster.small] if services else [])
-            time.sleep(1 / LOOKUPS_PER_SECOND)
+            look_up(resolver, [turn.target], [turn.cluster.small])
+            time.sleep(0.5 / LOOKUPS_PER_SECOND)
+            if ttl and passes < (time.monotonic() - began) * services / PASS_SECONDS:
+                application.request(f"/v1/agent/check/pass/service:app-{passes % services}:2", b"")
+                passes += 1
+            time.sleep(0.5 / LOOKUPS_PER_SECOND)
         used = (cpu_us([turn.target]) - before) / (time.monotonic() - began)
         return {"cpu_us": used, "megabytes": memory_bytes(turn.target.process, "VmRSS") / 1e6}
 

@@ -2,6 +2,7 @@
 
 import base64
 import contextlib
+import itertools
 import os
 import pathlib
 import subprocess
@@ -11,6 +12,7 @@ from typing import Any
 
 from .agents import METRICS, Agent, free_port, require, scratch_folder, wait_for
 from .data import KEYS, Service, set_key, transact
+from .provenance import name_of
 
 LOCAL_SERVICES = 10
 POLICIES = 20
@@ -19,7 +21,9 @@ CLIENT_TOKEN = str(uuid.uuid4())
 CLIENT_RULES = """
 key_prefix "bench/" { policy = "write" }
 service_prefix "" { policy = "read" }
+service_prefix "app-" { policy = "write" }
 node_prefix "" { policy = "read" }
+session_prefix "" { policy = "write" }
 """
 
 
@@ -33,9 +37,11 @@ class Setup:
     tls: bool = False
     acl: bool = False
     raft_multiplier: int = 1
+    consul_raft_multiplier: int = 0  # 0: the same. A step is 1 s in Consul, and 100 ms in troupe
     state_check_interval: str = ""  # Consul lacks this setting
     instances: int = 0  # of the service "api", in multiples of --size
     listed_keys: int = 0  # under "list/", likewise
+    services: int = 0  # of three instances each, likewise
     baseline_servers: bool = False  # only the clients differ
 
 
@@ -56,7 +62,11 @@ class Cluster:
         self.program, self.setup, self.size, self.folder = program, setup, size, scratch_folder(stack, parent)
         self.token = CLIENT_TOKEN if setup.acl else ""
         self.small, self.large = Service("web", 10), Service("api", setup.instances * size)
-        self.settings: dict[str, Any] = {"performance": {"raft_multiplier": setup.raft_multiplier}}
+        self.services = [Service(f"small-{n}", 3) for n in range(setup.services * size)]
+        self.picks = itertools.count()
+        is_tuned = setup.consul_raft_multiplier and name_of(self.server_program).startswith("Consul")
+        multiplier = setup.consul_raft_multiplier if is_tuned else setup.raft_multiplier
+        self.settings: dict[str, Any] = {"performance": {"raft_multiplier": multiplier}}
         if setup.tls:
             self.settings |= {"tls": tls_settings(program, self.folder), "encrypt": base64.b64encode(os.urandom(32)).decode()}
         if setup.acl:
@@ -109,6 +119,10 @@ class Cluster:
     def client(self) -> Agent:
         return self.clients[0]
 
+    def next_service(self) -> Service:
+        """One that has not been read for as long as possible, so that no cache has it."""
+        return self.services[next(self.picks) % len(self.services)]
+
     def fill(self, server: Agent) -> None:
         if self.token:
             for n in range(POLICIES):
@@ -124,3 +138,4 @@ class Cluster:
         transact(server, (set_key(f"list/{n}") for n in range(self.setup.listed_keys * self.size)))
         transact(server, self.small.operations())
         transact(server, self.large.operations())
+        transact(server, (operation for service in self.services for operation in service.operations()))

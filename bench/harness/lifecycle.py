@@ -1,14 +1,17 @@
 """Starts, failures and memory. Every load leaves its cluster running."""
 
 import contextlib
+import os
+import select
 import signal
 import time
 
-from .agents import Agent, memory_bytes, wait_for
+from .agents import Agent, Connection, memory_bytes, wait_for
 from .measuring import Figures, Round
 from .repeated import KEY, wrk
 
 MEMBER_FAILED = 4
+ATTEMPT_SECONDS = 0.05
 
 
 def ms_since(began: float) -> float:
@@ -49,6 +52,36 @@ def failover(turn: Round) -> Figures:
     # The first server has no address to join.
     wait_for(lambda: leader.request(f"/v1/agent/join/{turn.target.address('serf_lan')}", b"") is not None, "the server to rejoin")
     index = applied_index(turn.cluster.leader())  # a stale read would be forwarded
+    wait_for(lambda: applied_index(leader) >= index, "the server to catch up")
+    return {"latency_ms": took}
+
+
+def is_readable(connection: Connection) -> bool:
+    poll = select.poll()
+    poll.register(connection.http.sock, select.POLLIN)
+    return bool(poll.poll(0))
+
+
+def silent_failover(turn: Round) -> Figures:
+    """The leader stops without closing a connection, as when its host loses power. A writer starts a new attempt every 50 ms."""
+    leader, attempts = turn.cluster.leader(), list[Connection]()
+    with contextlib.ExitStack() as stack:
+        stack.callback(leader.process.send_signal, signal.SIGCONT)
+
+        def has_written() -> bool:
+            attempts.append(stack.enter_context(turn.target.connect()))
+            attempts[-1].send("/v1/kv/ready", b"1")
+            time.sleep(ATTEMPT_SECONDS)
+            answered = [each for each in attempts if is_readable(each)]
+            attempts[:] = [each for each in attempts if each not in answered]
+            return any(each.http.getresponse().status == 200 for each in answered)
+
+        began = time.monotonic()
+        leader.process.send_signal(signal.SIGSTOP)
+        os.waitpid(leader.process.pid, os.WUNTRACED)
+        wait_for(has_written, "a write", 0)
+        took = ms_since(began)
+    index = applied_index(turn.cluster.leader())
     wait_for(lambda: applied_index(leader) >= index, "the server to catch up")
     return {"latency_ms": took}
 

@@ -10,7 +10,7 @@ from .agents import BenchmarkError
 from .formatting import number, table
 from .sweep_report import Cost, SweepRow
 
-UNITS = {"us": " us", "ms": " ms", "megabytes": " MB", "bytes": " B", "rate": " per s", "count": ""}
+UNITS = {"us": " us", "ms": " ms", "megabytes": " MB", "bytes": " B", "rate": " per s", "count": "", "wakeups": " per s"}
 
 
 @dataclasses.dataclass(frozen=True)

@@ -69,7 +69,9 @@ class Runner:
             title = pattern.format(size=f"{self.options.size:,}", keys=f"{2 * self.options.size:,}")
             for mode in job.setups:
                 rounds = [[each[figure] for each in samples[mode, program]] for program in programs]
-                results.append(Result(job.group.title, title, MODES[mode].title, figure, "" if place else job.case.chart, rounds))
+                results.append(
+                    Result(job.group.title, title, MODES[mode].title, figure, job.case.chart if place < job.case.charted else "", rounds)
+                )
         return results
 
     def run(self, jobs: list[Job], run: Run) -> None:

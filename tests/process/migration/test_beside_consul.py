@@ -32,10 +32,12 @@ def bench(*arguments, status=0):
         ("fanout,deployment", "plain", 9),
         ("remote-get,remote-stall", "plain", 4),
         ("lone", "secure", 2),
-        ("streams,host,filters", "client", 11),
+        ("streams,filters", "client", 9),
+        ("all_day", "secure", 9),
+        ("one_at_a_time", "plain,secure-client", 18),
         ("beside", "large", 2),
         ("trial-host", "secure", 3),
-        ("failover,elections", "default-timing", 2),
+        ("failover,silent-failover,elections", "production-timing", 3),
         ("checked-put", "hashing", 2),
     ],
 )
@@ -73,10 +75,10 @@ def test_the_chart_shows_the_worst_result_even_if_its_row_is_not_charted(tmp_pat
     run["results"][0]["rounds"] = [[9, 10, 99], [30, 30, 30]]
     run["results"][1]["rounds"] = [[8], [4]]
     saved.write_text(json.dumps(run))
-    assert "| DNS lookup, CPU | **3.0** (10.0 / 30.0 us) |" in bench("--load", saved, "--chart", chart).stdout
+    assert "| DNS lookup of one name, cached, CPU | **3.0** (10.0 / 30.0 us) |" in bench("--load", saved, "--chart", chart).stdout
     texts = [each.text for each in ElementTree.parse(chart).iterfind("{*}text")]
     assert texts[-6].startswith("Cached reads")
-    assert texts[-5:] == ["DNS lookup, CPU", "3.0", "Worst of this run's 2 results (Plain)", "Lock or release, time", "0.50"]
+    assert texts[-5:] == ["DNS lookup of one name, cached, CPU", "3.0", "Worst of this run's 2 results (Plain)", "Lock or release, time", "0.50"]
 
     saved.write_text(json.dumps(run | {"failures": ["put: HTTP 500"]}))
     assert "put: HTTP 500" in bench("--load", saved, status=1).stdout
