@@ -371,10 +371,11 @@ class monitor_state : public actor_state<problem_monitor_actor> {
 }  // namespace
 
 problem_monitor_actor start(const node_context& node, monitor_settings settings) {
-  // A server's has the reports of all agents.
+  if (node.leads != nullptr)  // a server's has the reports of all agents
+    return node.serve<answerer::problem_monitor>(
+        spawn_state<monitor_state>(node, std::move(settings)));
   return node.serve<answerer::problem_monitor>(
-      node.leads != nullptr ? spawn_state<monitor_state>(node, std::move(settings))
-                            : spawn_light_state<monitor_state>(node, std::move(settings)));
+      spawn_light_state<monitor_state>(node, std::move(settings)));
 }
 
 }  // namespace troupe::actors::problems

@@ -32,9 +32,9 @@ template <class State, class Base, class... Arguments>
 class state_actor final : public Base {
  public:
   template <class... Home>
-  state_actor(caf::actor_config& config, node_context node, std::tuple<Arguments...> arguments,
-              Home&... home)
-      : Base(config, std::move(node), home...), arguments_(std::move(arguments)) {}
+  state_actor(caf::actor_config& config, const node_context& node,
+              std::tuple<Arguments...> arguments, Home&... home)
+      : Base(config, node, home...), arguments_(std::move(arguments)) {}
 
   const char* name() const override { return State::name; }
 

@@ -11,8 +11,8 @@
 
 #include "actors/runtime/handoff_pool.hpp"
 #include "actors/runtime/node_context.hpp"
+#include "actors/session/core_sharing.hpp"
 #include "actors/session/interface.hpp"
-#include "actors/session/shared_session_core.hpp"
 #include "messages/limits.hpp"
 #include "messages/limits/session.hpp"
 

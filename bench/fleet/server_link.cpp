@@ -47,6 +47,10 @@ bool sockets_exceed(double share_of_limit) {
   return sockets_in_use > share_of_limit * limit;
 }
 
+link::link_use use_of(std::size_t open_requests) {
+  return open_requests > 0 ? link::link_use::watch : link::link_use::none;
+}
+
 }  // namespace
 
 server_link::server_link(boost::asio::io_context& io, link::dial_plan plan, link::link_core core,
@@ -54,7 +58,8 @@ server_link::server_link(boost::asio::io_context& io, link::dial_plan plan, link
     : io_(io), plan_(std::move(plan)), core_(core), new_core_(core), counts_(counts), timer_(io) {}
 
 void server_link::request(const google::protobuf::Message& content, response_handler done) {
-  if (!core_.want(now()))
+  if (!core_.want(now(),
+                  link::link_use::watch))  // no server hangs, so no request needs quick pings
     return boost::asio::post(io_, [done = std::move(done)] { done(failure{errc::not_sent, {}}); });
   auto& request = *unsent_.add_requests();
   request.set_ticket(++last_ticket_);
@@ -151,8 +156,8 @@ void server_link::on_frame(const messages::LinkFrame& frame) {
     else if (asked)
       asked.mapped()(answer.content());
   }
-  if (frame.pong())
-    core_.on_pong(now());
+  if (frame.pong() || frame.answers_size() > 0)
+    core_.on_pong(now(), use_of(open_.size()));
   carry_out();
 }
 
@@ -212,7 +217,7 @@ void server_link::arm_timer() {
   timer_.async_wait([this](const boost::system::error_code& cancelled) {
     if (cancelled || is_closed_)
       return;
-    core_.tick(now(), !open_.empty());
+    core_.tick(now(), use_of(open_.size()));
     carry_out();
   });
 }

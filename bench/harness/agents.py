@@ -48,6 +48,8 @@ def benchmark() -> Iterator[contextlib.ExitStack]:
             yield stack
     except FAILURES as error:
         sys.exit(f"error: {error}")
+    except KeyboardInterrupt:
+        sys.exit(130)
 
 
 def scratch_folder(stack: contextlib.ExitStack, parent: pathlib.Path | None = None) -> pathlib.Path:

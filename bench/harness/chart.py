@@ -48,7 +48,9 @@ def draw(run: Run) -> str:
 
     title = f"The advantage of {' over '.join(run.names)} (1 is equal; logarithmic)"
     parts = [f"<title>{escape(title)}</title>", text(8, 18, title, weight="bold")]
-    parts.append(text(8, 37, "A line spans a row's variants: TLS and ACLs, through a client agent, more data or servers, other Raft timeouts."))
+    parts.append(
+        text(8, 37, "A line spans a row's variants: TLS and ACLs, through a client agent, more data or servers, other Raft timeouts.")
+    )
     parts.append(text(8, 55, f"Commit {run.facts['Commit']}; build: {run.facts['Build']}; {run.facts['Machine'].split(',')[0]}"))
     for power in range(low, high + 1):
         x = x_of(2**power)

@@ -30,7 +30,8 @@ link_node::link_node(const std::string& id, std::optional<caf::behavior> serves)
     needs.listen = {"127.0.0.1", 0};
     needs.routers = {{&home_, caf::actor_cast<actors::router_actor>(router_)}};
   }
-  auto spawned = link::start({&system_, &home_, "dc1"}, std::move(needs));
+  auto spawned =
+      link::start({.system = &system_, .thread = &home_, .datacenter = "dc1"}, std::move(needs));
   m::ensure(spawned.has_value());
   links_ = spawned->actor;
   port_ = spawned->port;

@@ -318,7 +318,7 @@ handled dns_lane::look_up(wanted what, packet_view packet, const asker& who,
 }
 
 bool dns_lane::has_room_to_wait() const {
-  if (waiting_ < limits::dns_questions_waiting_max)
+  if (waiting_ < limits::dns_questions_waiting_max * settings_.limit_factor)
     return true;
   m::limit_reached<"dns_questions_waiting_max">();
   return false;

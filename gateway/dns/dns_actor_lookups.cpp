@@ -146,7 +146,7 @@ m::result<dns_lane::shared_findings> dns_lane::find_or_search(wanted what) {
   if (!is_new)
     return search->second.is_overdue ? while_overdue(key_) : shared_findings();
   // Overdue searches go on without queries, so the limit on those does not bound them.
-  if (searches_.size() > limits::dns_questions_waiting_max) {
+  if (searches_.size() > limits::dns_questions_waiting_max * settings_.limit_factor) {
     searches_.erase(search);
     if (auto rows = is_out_of_touch() ? last_result(key_) : nullptr)
       return rows;

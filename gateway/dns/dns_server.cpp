@@ -87,7 +87,7 @@ result<void> dns_server::listen_tcp(const std::string& address, std::uint16_t po
                                     actors::net::stream_maker make_stream) {
   std::vector<tcp_lane> lanes;
   for (const auto& lane : parts_->lanes)
-    lanes.push_back({&lane.thread->context(), lane.entry});
+    lanes.push_back({&lane.thread->context(), lane.entry, lane.limit_factor});
   auto door = tcp_door::open(lanes, address, port, std::move(make_stream));
   if (!door)
     return door.error();

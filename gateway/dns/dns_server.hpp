@@ -17,6 +17,7 @@ namespace troupe::gateway::dns {
 struct dns_server_lane {
   actors::io_thread* thread = nullptr;
   std::shared_ptr<dns_entry> entry;  // the dns actor of that thread
+  std::size_t limit_factor = 1;      // as in dns_settings
 };
 
 class dns_server {

@@ -221,7 +221,7 @@ bool recursion::ask(packet_view question, bool over_tcp, done tell) {
   const auto& settings = parts_->settings;
   if (!settings.recurses())
     return false;
-  if (parts_->under_way.size() >= limits::dns_recursions_max) {
+  if (parts_->under_way.size() >= limits::dns_recursions_max * settings.limit_factor) {
     messages::limit_reached<"dns_recursions_max">();
     return false;
   }

@@ -62,6 +62,7 @@ struct dns_settings {
   std::vector<endpoint> recursors;  // none: names of others are refused
   std::chrono::nanoseconds recursor_timeout = std::chrono::seconds(2);
   bool random_recursors = false;
+  std::size_t limit_factor = 1;  // for the limits of one I/O thread
 
   bool recurses() const { return !recursors.empty(); }
   // The DNS token, or else the default token.

@@ -77,7 +77,8 @@ result<std::shared_ptr<tcp_door>> tcp_door::open(const std::vector<tcp_lane>& la
   made->door.emplace(
       *lanes.front().io,
       net::listener_settings{
-          .connections_max = limits::dns_tcp_connections_max * lanes.size(),
+          .connections_max =
+              limits::dns_tcp_connections_max * lanes.size() * lanes.front().limit_factor,
           .connections_per_client_max = int{limits::dns_tcp_connections_per_client_max},
           .make_stream = std::move(make_stream),
           .on_connected =

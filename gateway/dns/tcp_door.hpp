@@ -21,6 +21,7 @@ namespace troupe::gateway::dns {
 struct tcp_lane {
   boost::asio::io_context* io = nullptr;
   std::shared_ptr<dns_entry> entry;
+  std::size_t limit_factor = 1;  // the same in all
 };
 
 class tcp_door {

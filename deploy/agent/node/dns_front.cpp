@@ -75,6 +75,8 @@ result<dns::dns_settings> dns_settings_of(const agent_config& config) {
     settings.recursors.push_back(*std::move(recursor));
   }
   take_answers(config, settings);
+  if (!config.server && config.performance.io_threads == 0)
+    settings.limit_factor = 2;  // up to 0.13.0 a client had two threads
   return settings;
 }
 
@@ -114,7 +116,7 @@ result<std::unique_ptr<dns_front>> dns_front::open(const actors::node_context& n
       context.access = nullptr;
     actors.push_back(
         dns::spawn_dns(context, *settings, {needs.cache, fallback, needs.awaits_token}));
-    lanes.push_back({&thread, actors.back().entry});
+    lanes.push_back({&thread, actors.back().entry, settings->limit_factor});
   }
   front->parts_->server = std::make_unique<dns::dns_server>(std::move(lanes));
   auto& server = *front->parts_->server;

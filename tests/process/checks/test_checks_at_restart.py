@@ -1,6 +1,7 @@
 """A restart of a client agent takes no healthy instance out of service, and keeps no failed one in it."""
 
 import http.server
+import json
 import threading
 
 import pytest
@@ -76,3 +77,23 @@ def test_checks_run_at_once_and_keep_their_status_until_then(agents, target):
     wait_for(lambda: not failing(), 60, what="a retry")
     proxy.shutdown()
     proxy.server_close()
+
+
+def test_every_ttl_update_outlasts_a_crash_and_only_a_new_deadline_is_written_in_place(agents):
+    agent = agents()
+    agent.put("/v1/agent/check/register", {"Name": "job", "TTL": "1h"})
+
+    def update(path):
+        assert agent.put(f"/v1/agent/check/{path}").status == 200
+        [file] = (agent.data_dir / "checks/state").iterdir()
+        return file.stat().st_ino, json.loads(file.read_text())
+
+    (first_file, first), (second_file, second) = update("pass/job?note=one"), update("pass/job?note=one")
+    assert second_file == first_file and int(second["ExpiresNanos"]) > int(first["ExpiresNanos"])
+    third_file, third = update("warn/job?note=two")  # of the same size
+    assert third_file != second_file and (third["Status"], third["Output"]) == ("warning", "two")
+    update("warn/job?note=two")
+    agent.kill()
+    agent.start()
+    check = agent.get("/v1/agent/checks").json()["job"]
+    assert (check["Status"], check["Output"]) == ("warning", "two")

@@ -237,3 +237,12 @@ def test_the_recursion_rate_is_limited_for_other_hosts_only(recursor):
         with counting(agent) as limits, udp_client(agent.ports["dns"], source="127.0.0.2") as connection:
             refused = send_all(connection, "silent.example.test", 5000).count(REFUSED)
         assert limits["dns_recursions_per_client_s"] == refused > 0
+
+
+def test_a_clients_one_thread_has_the_recursion_limit_of_two(server, recursor):
+    join = f"-retry-join=127.0.0.1:{server.ports['serf_lan']}"
+    with (
+        observed_agent("-node=c2", join, server=False, recursors=[recursor.address], dns_config={"recursor_timeout": "10m"}) as agent,
+        udp_client(agent.ports["dns"]) as connection,
+    ):
+        assert send_all(connection, "silent.example.test", 2100) == [SERVFAIL] * 52

@@ -78,7 +78,13 @@ def test_the_chart_shows_the_worst_result_even_if_its_row_is_not_charted(tmp_pat
     assert "| DNS lookup of one name, cached, CPU | **3.0** (10.0 / 30.0 us) |" in bench("--load", saved, "--chart", chart).stdout
     texts = [each.text for each in ElementTree.parse(chart).iterfind("{*}text")]
     assert texts[-6].startswith("Cached reads")
-    assert texts[-5:] == ["DNS lookup of one name, cached, CPU", "3.0", "Worst of this run's 2 results (Plain)", "Lock or release, time", "0.50"]
+    assert texts[-5:] == [
+        "DNS lookup of one name, cached, CPU",
+        "3.0",
+        "Worst of this run's 2 results (Plain)",
+        "Lock or release, time",
+        "0.50",
+    ]
 
     saved.write_text(json.dumps(run | {"failures": ["put: HTTP 500"]}))
     assert "put: HTTP 500" in bench("--load", saved, status=1).stdout

@@ -3,6 +3,7 @@ import shutil
 import signal
 import subprocess
 import threading
+import time
 
 import pytest
 
@@ -174,3 +175,23 @@ def test_one_that_lives_keeps_its_name_and_its_services(agents, server, client):
     wait_for(lambda: f":{client.ports['serf_lan']} has this node's name or ID" in other.log_text(), what="a refusal")
     wait_for(lambda: "Name conflict for 'n2'" in server.log_text(), what="the conflict")
     assert server.get("/v1/catalog/service/web").json() == before, "not even taken out and put back"
+
+
+def test_an_idle_client_is_current_between_its_pings_but_not_once_its_server_hangs(agents, server):
+    join = f"-retry-join=127.0.0.1:{server.ports['serf_lan']}"
+    client = agents("-node=n2", join, server=False, config={"telemetry": {"prometheus_retention_time": "1h", "disable_hostname": True}})
+    wait_for(lambda: len(server.get("/v1/catalog/nodes").json()) == 2, what="the client's registration")
+    current_since = time.monotonic()
+
+    def has_stayed_current():
+        nonlocal current_since
+        if metric(client, "state.age_seconds") > 0:
+            current_since = time.monotonic()
+        return time.monotonic() - current_since > 9
+
+    wait_for(has_stayed_current, seconds=40, every=0.1, what="two ping intervals without an age")
+    server.pause()
+    try:
+        wait_for(lambda: metric(client, "state.age_seconds") > 2, what="an age")
+    finally:
+        server.process.send_signal(signal.SIGCONT)

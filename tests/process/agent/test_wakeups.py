@@ -1,0 +1,45 @@
+"""Thread wakeups are most of the cost of an idle agent and of a lone request. Unlike CPU times, their numbers do not depend on the load."""
+
+import contextlib
+import importlib
+import pathlib
+import time
+
+import pytest
+
+from support.agent import BINARY, wait_for
+
+BENCH = pathlib.Path(__file__).resolve().parents[3] / "bench"
+
+
+@pytest.fixture(scope="module")
+def harness():
+    with pytest.MonkeyPatch.context() as patch:
+        patch.syspath_prepend(BENCH)
+        importlib.import_module("harness.lone")
+        yield importlib.import_module("harness")
+
+
+@pytest.fixture(scope="module")
+def cluster(harness, tmp_path_factory):
+    setup = harness.cluster.Setup(clients=1, tls=True, acl=True, raft_multiplier=5, services=1)
+    with contextlib.ExitStack() as stack:
+        yield harness.cluster.Cluster([str(BINARY)], setup, 20, tmp_path_factory.mktemp("wakeups"), stack)
+
+
+def test_an_idle_client_wakes_at_most_12_times_a_second(harness, cluster):
+    samples = []
+
+    def has_had_a_quiet_window():
+        samples.append((time.monotonic(), harness.agents.wakeups(cluster.client().process)))
+        now, count = samples[-1]
+        return any(now - then >= 5 and 0 < count - before <= 12 * (now - then) for then, before in samples)
+
+    wait_for(has_had_a_quiet_window, seconds=40, every=0.5, what="5 s with at most 12 wakeups a second")
+
+
+@pytest.mark.parametrize("kind", ["kv_get", "health", "dns", "renewal"])
+@pytest.mark.parametrize(("target", "most"), [("leader", 1), ("client", 3)])
+def test_a_lone_request_wakes_one_thread_for_each_message_on_the_network(harness, cluster, kind, target, most):
+    turn = harness.measuring.Round(cluster, getattr(cluster, target)(), 0.3)
+    wait_for(lambda: harness.lone.wakeups_of(turn, getattr(harness.lone, kind)) <= most, what=f"a median of {most} wakeups")
