@@ -56,4 +56,4 @@ foreach(folder faults fuzz gossip simulation simulation/requests)
   add_subdirectory(${folder})
 endforeach()
 add_dependencies(test_programs bench_fleet bench_mock_pool bench_overload check_history gossip_node gossip_scale odd_peer
-  faulty_calls many_cores shifted_clock simulate simulate_requests slow_disk)
+  faulty_calls many_cores shifted_clock simulate simulate_requests slow_disk true_timers)

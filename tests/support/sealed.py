@@ -4,10 +4,12 @@ import functools
 import glob
 import itertools
 import os
+import pathlib
 import re
 import ssl
 import subprocess
 
+from faults.cluster import BUILD, preloading
 from support.agent import BINARY, wait_for
 from support.ports import free_port
 
@@ -26,7 +28,7 @@ def run(*words, **environment):
 
 @functools.cache
 def _libfaketime():
-    return glob.glob("/usr/lib/*/faketime/libfaketimeMT.so.1")[0]
+    return pathlib.Path(glob.glob("/usr/lib/*/faketime/libfaketimeMT.so.1")[0])
 
 
 def days_ago(days):
@@ -35,7 +37,7 @@ def days_ago(days):
     The faketime program would intercept signals, and fails if a killed process with the same ID has left its semaphore behind.
     """
     return {
-        "LD_PRELOAD": _libfaketime(),
+        **preloading(BUILD / "tests/faults/true_timers.so", _libfaketime()),
         "FAKETIME": f"{-days:+}d",
         "FAKETIME_DONT_FAKE_MONOTONIC": "1",
         "FAKETIME_FORCE_MONOTONIC_FIX": "0",
