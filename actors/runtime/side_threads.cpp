@@ -19,8 +19,9 @@ namespace {
 // A new thread costs up to a millisecond, since its heap adopts those of ended threads. An idle one
 // keeps what other threads have freed of its heap.
 constexpr std::chrono::seconds worker_idle_time{2};
-constexpr std::chrono::seconds disk_worker_idle_time{
-    10};  // longer than the pauses of periodic work
+// Longer than the pauses of periodic work.
+constexpr std::chrono::seconds disk_worker_idle_time{10};
+
 // Together they get less of the processor than their I/O thread, where all want it.
 constexpr int niceness = 10;
 

@@ -9,12 +9,9 @@
 #include "actors/session/session_keeper_actor.hpp"
 #include "actors/session/session_queries.hpp"
 #include "actors/telemetry/metrics.hpp"
-#include "storage/change_set.hpp"
 #include "storage/lmdb/checked_read.hpp"
 #include "storage/lmdb/environment.hpp"
 #include "storage/session/read_session.hpp"
-#include "storage/session/tables.hpp"
-#include "storage/txn/read_txn.hpp"
 
 namespace troupe::actors {
 
