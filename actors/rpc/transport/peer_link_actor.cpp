@@ -427,6 +427,7 @@ void peer_link::close() {
   if (std::exchange(closed_, true))
     return;
   last_error_ = {.detail = "the server has left"};
+  sweep_timer_.cancel();
   stalled_.clear();
   core_.on_lost(now());
   vouch(false);
@@ -563,24 +564,9 @@ void peer_link::carry_out() {
       dial_peer();
   }
   vouch(false);
-  arm_timer();
-}
-
-// A timer that was set cannot be taken back: one that is early enough is left to ring.
-void peer_link::arm_timer() {
   const auto due =
       std::min(core_.next_deadline() - path_allowance_, window_.next_deadline()) + path_allowance_;
-  if (due >= timer_due_ || due == time_point::max())
-    return;
-  timer_due_ = due;
-  const auto delay = std::max<nanoseconds>(delay_until(due, now()), shortest_sweep);
-  home().post_after(delay, [this, due, keep = caf::strong_actor_ptr(ctrl())] {
-    if (closed_)
-      return;
-    if (timer_due_ == due)
-      timer_due_ = time_point::max();
-    sweep();
-  });
+  sweep_timer_.fire_by(std::max(due, now() + shortest_sweep));
 }
 
 m::LinkStatus peer_link::status() const {

@@ -172,7 +172,6 @@ class peer_link : public relay_actor<caf::actor>, public server_connection {
   void tick_stalled_later();
   void sweep();
   void carry_out();
-  void arm_timer();
   messages::failure unreachable() const;
 
   peer_link_needs needs_;
@@ -193,7 +192,7 @@ class peer_link : public relay_actor<caf::actor>, public server_connection {
   std::uint64_t attempt_ = 0;  // tells a dial that was given up from the one under way
   messages::failure last_error_{.detail = "not connected yet"};
   counters counted_;
-  time_point timer_due_ = time_point::max();
+  timer sweep_timer_{*this, [this] { sweep(); }};
   time_point vouched_for_ = time_point::min();  // the ping that seen_state expects
   nanoseconds path_allowance_{0};               // added to the deadline of each request
   m::history_id server_history_;                // as it last reported
