@@ -9,6 +9,9 @@ namespace troupe::messages::certificates {
 namespace {
 
 std::int64_t signing_begin_unix_s(const CaRoot& root) {
+  // Servers check this every 2 s, and decoding a certificate takes a million instructions.
+  if (root.signing_cert().empty() && root.not_before() != 0)
+    return root.not_before() / ns_a_second;
   const auto begin = begin_of(signing_certificate(root));
   return begin ? *begin : 0;
 }
