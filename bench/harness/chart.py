@@ -9,7 +9,8 @@ from .formatting import number
 from .report import Run
 from .sweep_report import median_ratio, worst_first
 
-WIDTH, LABELS, TOP, ROW, BAR = 860, 420, 70, 19, 12
+WIDTH, LABELS, TOP, ROW, BAR = 900, 460, 70, 19, 12
+LEAST_DRAWN = 1 / 8  # a longer bar is cut off with an arrow, or it would leave the others no room
 BETTER, WORSE, INK = "#3b7dd8", "#d9822b", "#7d8590"
 Line = tuple[str, list[float]]  # a row with its ratio in each column, or a heading with none
 
@@ -19,7 +20,7 @@ def text(x: float, y: float, words: str, anchor: str = "start", weight: str = "n
 
 
 def lines_of(run: Run) -> list[Line]:
-    """The last is the worst result of the run, whether or not its row is meant for the chart."""
+    """The last are the worst result of the run and its worst in CPU, whether or not their rows are meant for the chart."""
     compared = [(each, ratio) for each in run.results if (ratio := each.ratio)]
     require(compared and not run.failures, "a chart needs a baseline, and a run without failures")
     lines: list[Line] = []
@@ -32,19 +33,22 @@ def lines_of(run: Run) -> list[Line]:
     if swept := worst_first(run.sweep):
         heading = f"Every route and kind of DNS query ({len({row.request for row in swept})} requests, two sizes)"
         lines += [(heading, []), ("Median, CPU", [median_ratio(swept)]), (f"Worst: {swept[0].request}", [swept[0].ratio])]
-    worst, ratio = min(compared, key=lambda pair: pair[1])
-    return [*lines, (f"Worst of this run's {len(compared)} {'other ' if swept else ''}results ({worst.column})", []), (worst.row, [ratio])]
+    compared.sort(key=lambda pair: pair[1])
+    worst = compared[:1] + [pair for pair in compared if pair[0].figure.endswith("_us")][:1]
+    columns = "; ".join(dict.fromkeys(each.column for each, _ in worst))
+    heading = f"Worst of this run's {len(compared)} {'other ' if swept else ''}results ({columns})"
+    return [*lines, (heading, []), *{each.row: [ratio] for each, ratio in reversed(worst) if ratio < 1 or each is worst[0][0]}.items()]
 
 
 def draw(run: Run) -> str:
     """The axis is logarithmic and bars start at 1, so a disadvantage points to the left."""
     lines = lines_of(run)
-    ratios = [ratio for _, each in lines for ratio in each]
+    ratios = [max(ratio, LEAST_DRAWN) for _, each in lines for ratio in each]
     low, high = math.floor(math.log2(min(1, *ratios))), math.ceil(math.log2(max(2, *ratios)))
     bottom = TOP + ROW * len(lines)
 
     def x_of(ratio: float) -> float:
-        return LABELS + 50 + (math.log2(ratio) - low) / (high - low) * (WIDTH - LABELS - 75)
+        return LABELS + 50 + (math.log2(max(ratio, LEAST_DRAWN)) - low) / (high - low) * (WIDTH - LABELS - 75)
 
     title = f"The advantage of {' over '.join(run.names)} (1 is equal; logarithmic)"
     parts = [f"<title>{escape(title)}</title>", text(8, 18, title, weight="bold")]
@@ -66,6 +70,8 @@ def draw(run: Run) -> str:
         left, right = sorted((x_of(1), x_of(each[0])))
         color = BETTER if each[0] >= 1 else WORSE
         parts.append(f'<rect x="{left:.0f}" y="{y}" width="{right - left:.0f}" height="{BAR}" fill="{color}" opacity="0.6"/>')
+        if each[0] < LEAST_DRAWN:
+            parts.append(f'<path d="M{left:.0f} {y}v{BAR}l-8 -{BAR // 2}z" fill="{color}" opacity="0.6"/>')
         if len(each) > 1:
             parts.append(f'<path d="M{x_of(min(each)):.0f} {y + 2}v8m0 -4H{x_of(max(each)):.0f}m0 -4v8" stroke="{INK}" stroke-width="2"/>')
     height = bottom + 26

@@ -9,6 +9,7 @@ from .formatting import number, table
 WORST_ROWS = 12
 GROWTH_MAX = 2
 SAME_SIZE = 1.5  # indexes and names get longer
+POLLED = ["agent/self", "agent/checks", "agent/metrics", "status/leader", "acl/policies", "catalog/nodes?node-meta=rack:rack-1"]
 
 
 class Cost(NamedTuple):
@@ -65,6 +66,7 @@ def markdown(rows: list[SweepRow]) -> list[str]:
     growing = [request for request, (usual, large) in pairs.items() if grows_without_its_result(usual.costs[0], large.costs[0])]
     return [
         *table("## Every route and kind of DNS query", columns, summary),
+        *listing("What tools poll", (request for path in POLLED if (request := f"GET /v1/{path}") in pairs)),
         *listing("The worst requests", list(dict.fromkeys(row.request for row in worst))[:WORST_ROWS]),
         *listing("Over twice the cost at ten times the data, for a result of the same size", growing),
     ]

@@ -51,7 +51,8 @@ def test_loads_run_and_a_saved_run_gives_the_same_report(loads, modes, results, 
 
 def test_the_sweep_runs_every_route_and_reports_the_worst(tmp_path):
     saved, chart = tmp_path / "run.json", tmp_path / "chart.svg"
-    bench("--alone", BINARY, *TINY, "--size=20", "--only=sweep,dns", "--mode=plain", "--save", saved)
+    report = bench("--alone", BINARY, *TINY, "--size=20", "--only=sweep,dns", "--mode=plain", "--save", saved).stdout
+    assert report.split("### What tools poll")[1].split("###")[0].count("GET /v1/") == 6
     run = json.loads(saved.read_text())
     assert {case.name for case in CASES} - {request for request, _, _ in run["sweep"]} == {"PUT /v1/agent/leave"}
 
@@ -85,6 +86,14 @@ def test_the_chart_shows_the_worst_result_even_if_its_row_is_not_charted(tmp_pat
         "Lock or release, time",
         "0.50",
     ]
+
+    run["results"][0]["rounds"] = [[40], [10]]
+    run["results"][1]["rounds"] = [[3200], [1]]
+    saved.write_text(json.dumps(run))
+    assert "**0.00031** (3,200 / 1.00 ms)" in bench("--load", saved, "--chart", chart).stdout
+    texts = [each.text for each in ElementTree.parse(chart).iterfind("{*}text")]
+    assert texts[-4:] == ["DNS lookup of one name, cached, CPU", "0.25", "Lock or release, time", "0.00031"]
+    assert [each for each in texts if each.startswith("1/")] == ["1/8", "1/4", "1/2"]
 
     saved.write_text(json.dumps(run | {"failures": ["put: HTTP 500"]}))
     assert "put: HTTP 500" in bench("--load", saved, status=1).stdout
