@@ -33,6 +33,14 @@ def choose(names: list[str], modes: list[str]) -> list[Job]:
     return jobs
 
 
+def resume_interrupt(error: BaseException | None) -> None:
+    """Ctrl-C also stops the agents, so a load's cleanup can fail and hide it."""
+    while error:
+        if isinstance(error, KeyboardInterrupt | SystemExit):
+            raise error
+        error = error.__context__
+
+
 class Runner:
     def __init__(self, options: argparse.Namespace, stack: contextlib.ExitStack) -> None:
         self.options, self.stack = options, stack
@@ -83,6 +91,7 @@ class Runner:
                 run.results += self.measure(job, range(1 if alone else len(run.names)))
                 print(f"{job.case.name}: {time.monotonic() - began:.0f} s", file=sys.stderr)
             except FAILURES as error:
+                resume_interrupt(error)
                 run.failures.append(f"{job.case.name}: {error}")
                 print(f"error: {run.failures[-1]}", file=sys.stderr)
                 self.provide(set())
@@ -92,4 +101,5 @@ class Runner:
         try:
             run.sweep = sweep.run(self.options, run.names)
         except FAILURES as error:
+            resume_interrupt(error)
             run.failures.append(f"sweep: {error}")

@@ -1,6 +1,9 @@
 """bench/beside_consul at a tiny size, without Consul."""
 
+import argparse
 import contextlib
+import dataclasses
+import importlib
 import json
 import os
 import pathlib
@@ -115,3 +118,22 @@ def test_an_incomplete_or_failed_response_fails_the_load(monkeypatch, tmp_path):
 
 def test_an_unknown_load_is_named():
     assert "no load or group gte" in bench("--alone", BINARY, "--only=get,gte", status=2).stderr
+
+
+def test_ctrl_c_ends_the_run_even_if_a_cleanup_fails(monkeypatch):
+    monkeypatch.syspath_prepend(ROOT / "bench")
+    runner = importlib.import_module("harness.runner")
+
+    def interrupted(turn):
+        try:
+            turn.target.process.kill()
+            turn.target.process.wait()
+            raise KeyboardInterrupt
+        finally:
+            turn.target.request("/v1/status/leader")
+
+    (job,) = runner.choose(["get"], ["plain"])
+    job = dataclasses.replace(job, case=dataclasses.replace(job.case, load=interrupted))
+    options = argparse.Namespace(programs=[str(BINARY)], size=40, rounds=1, seconds=0.01, dir=BUILD)
+    with pytest.raises(KeyboardInterrupt), contextlib.ExitStack() as stack:
+        runner.Runner(options, stack).run([job], runner.Run(["troupe"], {}))
