@@ -2,6 +2,7 @@
 #pragma once
 
 #include <cstddef>
+#include <string>
 #include <string_view>
 
 #include "messages/text/ascii.hpp"
@@ -21,6 +22,11 @@ constexpr bool is_uuid(std::string_view text) {
       return false;
   }
   return true;
+}
+
+// Generated ids are stored in lower case. Other text stays as it is, since errors quote it.
+inline std::string canonical_uuid(std::string_view text) {
+  return is_uuid(text) ? folded(text) : std::string(text);
 }
 
 }  // namespace troupe::messages

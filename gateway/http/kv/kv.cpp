@@ -18,6 +18,7 @@
 #include "messages/command.pb.h"
 #include "messages/go_compat/go_duration.hpp"
 #include "messages/kv/kv_ttl.hpp"
+#include "messages/text/uuid.hpp"
 
 namespace troupe::gateway {
 
@@ -125,7 +126,8 @@ result<void> parse_verb(const api_request& http, m::KvWrite& write) {
     write.mutable_entry()->set_modify_index(*modify_index);
   } else if (acquire || release) {
     write.set_verb(acquire ? m::KvWrite::LOCK : m::KvWrite::UNLOCK);
-    write.mutable_entry()->set_session(std::string(http.value(acquire ? "acquire" : "release")));
+    write.mutable_entry()->set_session(
+        m::canonical_uuid(http.value(acquire ? "acquire" : "release")));
   }
   return {};
 }
@@ -162,7 +164,7 @@ result<m::KvKeys> kv_keys::parse(api_request& http) {
   auto query = read_keys(http, &m::KvKeys::mutable_prefix, parse_key);
   if (query) {
     query->set_separator(std::string(http.value("separator")));
-    query->set_session(std::string(http.value("session")));
+    query->set_session(m::canonical_uuid(http.value("session")));
   }
   return with_page(std::move(query), http);
 }

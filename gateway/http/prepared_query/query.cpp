@@ -55,6 +55,7 @@ result<m::Propose> definition(const api_request& http, body_use body) {
     if (auto bad = decode_body(http, query); !bad)
       return bad.error();
   }
+  query.set_session(m::canonical_uuid(query.session()));
   query.clear_create_index();
   query.clear_modify_index();
   return propose;

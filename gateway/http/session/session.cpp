@@ -6,6 +6,7 @@
 #include "messages/catalog/check_ids.hpp"
 #include "messages/command.pb.h"
 #include "messages/limits/session.hpp"
+#include "messages/text/uuid.hpp"
 
 namespace troupe::gateway {
 
@@ -100,7 +101,7 @@ result<m::Propose> session_destroy::parse(api_request& http) {
   auto id = required_tail(http, missing_session);
   if (!id)
     return id.error();
-  propose->mutable_command()->mutable_session_destroy()->set_id(std::move(*id));
+  propose->mutable_command()->mutable_session_destroy()->set_id(m::canonical_uuid(*id));
   return propose;
 }
 
@@ -117,7 +118,7 @@ result<m::SessionRenew> session_renew::parse(api_request& http) {
   auto id = required_tail(http, missing_session);
   if (!id)
     return id.error();
-  renew->set_id(std::move(*id));
+  renew->set_id(m::canonical_uuid(*id));
   return renew;
 }
 
@@ -130,7 +131,10 @@ api_response session_renew::render(m::Sessions& answer, const api_request& http)
 // -- reads ------------------------------------------------------------------
 
 result<m::SessionInfo> session_info::parse(api_request& http) {
-  return read_query(http, &m::SessionInfo::mutable_id, missing_session);
+  auto query = read_query(http, &m::SessionInfo::mutable_id, missing_session);
+  if (query)
+    query->set_id(m::canonical_uuid(query->id()));
+  return query;
 }
 
 api_response session_info::render(m::Sessions& answer, const api_request& http) {

@@ -12,6 +12,7 @@
 #include "messages/json/json_scanner.hpp"
 #include "messages/limit_reached.hpp"
 #include "messages/limits/txn.hpp"
+#include "messages/text/uuid.hpp"
 #include "messages/txn/denial.hpp"
 #include "messages/txn/txn_verbs.hpp"
 
@@ -79,7 +80,9 @@ result<m::TxnOps> parse_ops(const api_request& http) {
       std::remove_if(all.begin(), all.end(),
                      [](const m::TxnOp& op) { return op.kind_case() == m::TxnOp::KIND_NOT_SET; }),
       all.end());
-  for (const auto& op : all) {
+  for (auto& op : all) {
+    if (!op.kv().session().empty())
+      op.mutable_kv()->set_session(m::canonical_uuid(op.kv().session()));
     const auto value_bytes = op.kv().value().size();
     if (value_bytes > http.kv_value_bytes_max) {
       messages::limit_reached<"kv_value_bytes_max">();

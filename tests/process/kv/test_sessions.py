@@ -43,6 +43,22 @@ def test_a_lock_is_one_sessions_until_it_lets_go(agents):
     assert server.get("/v1/kv/lock").json()[0]["LockIndex"] == 2
 
 
+def test_a_session_id_may_be_in_upper_case(agents):
+    server = ready(agents)
+    owner = session(server, TTL="1h")
+    upper = owner.upper()
+    assert server.get(f"/v1/session/info/{upper}").json()[0]["ID"] == owner
+    assert server.put(f"/v1/session/renew/{upper}").json()[0]["ID"] == owner
+    assert acquire(server, "lock", upper)
+    assert server.get(f"/v1/kv/?keys&session={upper}").json() == ["lock"]
+    assert server.put("/v1/txn", [{"KV": {"Verb": "check-session", "Key": "lock", "Session": upper}}]).status == 200
+    assert server.put(f"/v1/kv/lock?release={upper}", "x").text == "true"
+    assert server.request("POST", "/v1/query", {"Session": upper, "Service": {"Service": "web"}}).status == 200
+    assert server.put(f"/v1/session/destroy/{upper}").text == "true"
+    assert server.get("/v1/session/list").json() == []
+    assert server.get("/v1/query").json() == []
+
+
 def test_the_end_of_a_session_releases_or_deletes_its_keys_and_wakes_watchers(agents):
     server = ready(agents)
     releasing, deleting = session(server), session(server, Behavior="delete")
