@@ -94,6 +94,18 @@ json_writer& json_writer::null() {
   return *this;
 }
 
+json_writer& json_writer::rendered(std::string_view json) {
+  before_value();
+  // Strings have their line breaks escaped, so each one here needs this depth's indentation.
+  for (auto end = json.find('\n'); end != std::string_view::npos; end = json.find('\n')) {
+    *out_ += json.substr(0, end);
+    new_line();
+    json.remove_prefix(end + 1);
+  }
+  *out_ += json;
+  return *this;
+}
+
 json_writer& json_writer::base64(std::string_view bytes) {
   before_value();
   *out_ += '"';

@@ -30,6 +30,8 @@ class json_writer {
   json_writer& boolean(bool value);
   json_writer& null();
   json_writer& base64(std::string_view bytes);
+  // A whole value that another writer wrote, with the same `pretty`.
+  json_writer& rendered(std::string_view json);
   // Empty lists inside messages are null from now on, as where Consul answers what is stored as is.
   json_writer& null_lists() {
     null_lists_ = true;

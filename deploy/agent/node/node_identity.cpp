@@ -17,6 +17,7 @@
 #include "messages/ensure.hpp"
 #include "messages/go_compat/go_duration.hpp"
 #include "messages/go_compat/go_quote.hpp"
+#include "messages/json/json_codec.hpp"
 #include "messages/text/uuid.hpp"
 #include "messages/version.hpp"
 #include "storage/data_dir/data_directory.hpp"
@@ -211,7 +212,9 @@ messages::AgentSelf self_description(const agent_config& config, const std::stri
   summary.set_revision(fmt::format("troupe-{}", messages::troupe_version));
   summary.set_server(config.server);
   summary.set_version(std::string(messages::consul_version));
-  *self.mutable_debug_config() = debug_config(config, id);
+  const auto settings = debug_config(config, id);
+  self.set_debug_config_compact(messages::to_json(settings));
+  self.set_debug_config_pretty(messages::to_json(settings, true));
   *self.mutable_member() = lan_member(config, id);
   *self.mutable_meta() = catalog_node(config, id).meta();
   describe_program(config, self);

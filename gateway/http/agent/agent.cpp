@@ -59,7 +59,8 @@ api_response agent_self::render(m::AgentSelf& answer, const api_request& http) {
   m::json_writer out(response.body, http.pretty);
   const auto text = [&out](const std::string& value) { out.text(value); };
   out.begin_object().key("Config").message(answer.config());
-  out.key("DebugConfig").message(answer.debug_config());
+  out.key("DebugConfig")
+      .rendered(http.pretty ? answer.debug_config_pretty() : answer.debug_config_compact());
   out.key("Coord");
   if (answer.has_coord())
     out.message(answer.coord());

@@ -368,6 +368,7 @@ TEST(agent_endpoint, takes_a_ttl_report) {
 TEST(agent_endpoint, describes_itself) {
   m::AgentSelf self;
   self.mutable_config()->set_node_name("n1");
+  self.set_debug_config_compact("{}");
   (*(*self.mutable_stats())["raft"].mutable_values())["state"] = "Leader";
   const auto response = agent_self::render(self, {});
   EXPECT_NE(response.body.find(R"("Coord":null)"), std::string::npos) << response.body;

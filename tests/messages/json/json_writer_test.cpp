@@ -24,6 +24,23 @@ void write_sample(json_writer& json) {
   json.end_object();
 }
 
+TEST(json_writer, inserts_a_rendered_value_as_if_it_wrote_it) {
+  for (const bool pretty : {false, true}) {
+    std::string sample;
+    json_writer sample_writer{sample, pretty};
+    write_sample(sample_writer);
+    std::string expected;
+    json_writer direct{expected, pretty};
+    write_sample(direct.begin_array().text("a\nb").begin_object().key("sample"));
+    direct.end_object().null().end_array();
+    std::string out;
+    json_writer json{out, pretty};
+    json.begin_array().text("a\nb").begin_object().key("sample").rendered(sample);
+    json.end_object().null().end_array();
+    EXPECT_EQ(out, expected);
+  }
+}
+
 TEST(json_writer, writes_compact) {
   std::string out;
   json_writer json{out};
