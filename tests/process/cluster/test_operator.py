@@ -96,8 +96,8 @@ def test_leadership_is_handed_over_and_a_server_is_removed(three):
     assert (unknown.status, unknown.text) == (500, "Could not find address for server id abc")
 
     gone = three.follower()
-    three.servers[gone].kill()
     address = peers(three.client)[gone]["Address"]
+    three.servers[gone].kill()
     removed = operate(three.client, "raft", "remove-peer", f"-address={address}")
     # Autopilot removes the dead as well: whoever is second finds nothing.
     assert removed == (0, f'Removed peer with address "{address}"\n') or "was not found" in removed[1]

@@ -36,7 +36,7 @@ class Pod:
             self.application = unmeshed(mesh, "front", Web, "0.0.0.0")
 
     def start(self, agent, token=ROOT, proxy=None, **fields):
-        sidecar = {"Port": 20000, "Proxy": {"Mode": "transparent", **(proxy or {})}}
+        sidecar = {"Port": self.application.public, "Proxy": {"Mode": "transparent", **(proxy or {})}}
         service = {"Name": "front", "Address": POD, "Port": self.application.port, "Connect": {"SidecarService": sidecar}, **fields}
         api(agent, "PUT", "agent/service/register", service, token)
         self.redirect(agent, PROXY_UID)
