@@ -23,6 +23,20 @@ swim_settings paper_with(const parts& on) {
   return made;
 }
 
+// Consul's gossip_lan defaults are those of memberlist's DefaultLANConfig, and so are the agent's.
+swim_settings consul_lan() {
+  auto made = swim_settings::lan();
+  made.lifeguard.listens_first = false;
+  made.lifeguard.pings_again = false;
+  made.lifeguard.settles_directly = false;
+  made.lifeguard.calls_the_dead = false;
+  made.lifeguard.verifies_deaths = false;
+  made.damping.counts_refutations = false;
+  made.growth_interval = {};
+  made.join_storm_wait = {};
+  return made;
+}
+
 }  // namespace
 
 std::optional<swim_settings> settings_named(std::string_view name) {
@@ -32,6 +46,7 @@ std::optional<swim_settings> settings_named(std::string_view name) {
       {"lha-suspicion", paper_with({.suspicion = true})},
       {"buddy", paper_with({.buddy = true})},
       {"lifeguard", swim_settings::paper()},
+      {"consul", consul_lan()},
       {"lan", swim_settings::lan()},
       {"wan", swim_settings::wan()},
       {"local", swim_settings::local()},

@@ -48,7 +48,7 @@ void declare(messages::go_flags& flags, raw_options& raw, live_options& made) {
       .add("serf", &raw.serf, "unmodified serf agents in the same pool, one process each (0)")
       .add("serf-program", &made.serf_program, "the serf binary (serf)")
       .add("settings", &made.settings_name,
-           "preset: lan, wan, local or, without -serf, development (lan)")
+           "preset: lan, wan, local, consul or, without -serf, development (lan)")
       .add("tags", &made.has_tags, "give members an agent's tags (true)")
       .add("encrypt", &made.is_encrypted, "encrypt gossip (false)");
   flags.heading("Network")
@@ -79,11 +79,11 @@ result<swim_settings> settings_of(const raw_options& raw, const live_options& ma
                                   const detector_options& detector) {
   const auto& name = made.settings_name;
   const bool is_agents =
-      name == "lan" || name == "wan" || name == "local" || (name == "development" && raw.serf == 0);
+      name == "lan" || name == "wan" || name == "local" || name == "consul" || (name == "development" && raw.serf == 0);
   auto found = is_agents ? settings_named(name) : std::nullopt;
   if (!found)
     return bad("-settings " + name +
-               " is invalid: use lan, wan, local or, without -serf, development");
+               " is invalid: use lan, wan, local, consul or, without -serf, development");
   if (auto applied = detector.apply(*found); !applied)
     return applied.error();
   return *found;

@@ -41,7 +41,7 @@ std::vector<std::string> command_of(const live_options& options, std::uint32_t m
                                     "-node=" + name_of(options, member),
                                     "-bind=" + own.text(),
                                     "-rpc-addr=" + rpc.text(),
-                                    "-profile=" + options.settings_name,
+                                    "-profile=" + (options.settings_name == "consul" ? "lan" : options.settings_name),
                                     "-retry-join=" + endpoint_of(options, 0).text(),
                                     "-retry-interval=1s",
                                     "-log-level=info"};

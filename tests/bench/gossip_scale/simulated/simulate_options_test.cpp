@@ -1,6 +1,8 @@
 // Options that make no sense get one line; scenarios do what they say.
 #include "bench/gossip_scale/simulate_options.hpp"
 
+#include <tuple>
+
 #include <gtest/gtest.h>
 
 #include "bench/gossip_scale/paper_plan.hpp"
@@ -61,6 +63,29 @@ TEST(simulate_options, accept_every_configuration_of_the_results) {
     EXPECT_EQ(made.suspicion_multiplier, each.settings.suspicion_multiplier) << each.name;
     EXPECT_EQ(made.lifeguard.listens_first, each.settings.lifeguard.listens_first) << each.name;
   }
+}
+
+TEST(simulate_options, consul_has_memberlists_lan_defaults_and_no_extension) {
+  using namespace std::chrono_literals;
+  const auto parsed = parse_simulate_options({"-settings", "consul"});
+  ASSERT_TRUE(parsed);
+  const auto& made = parsed->what.settings;
+  const auto& lifeguard = made.lifeguard;
+  EXPECT_EQ(std::tuple(made.probe_interval, made.probe_timeout, made.gossip_interval,
+                       made.gossip_to_the_dead_time, made.push_pull_interval),
+            std::tuple(1s, 500ms, 200ms, 30s, 30s));
+  EXPECT_EQ(std::tuple(made.indirect_checks, made.retransmit_multiplier, made.gossip_nodes,
+                       made.packet_bytes_max),
+            std::tuple(3, 4, 3, 1400U));
+  EXPECT_EQ(std::tuple(made.suspicion_multiplier, made.suspicion_max_multiplier,
+                       made.confirmations_wanted(), lifeguard.health_score_max),
+            std::tuple(4.0, 6.0, 2, 7));
+  EXPECT_TRUE(made.stream_pings && lifeguard.local_health_probe && lifeguard.buddy_system);
+  EXPECT_FALSE(lifeguard.stretches_probe_timeout || lifeguard.failed_probe_always_counts);
+  EXPECT_FALSE(lifeguard.listens_first || lifeguard.pings_again || lifeguard.settles_directly ||
+               lifeguard.calls_the_dead || lifeguard.verifies_deaths ||
+               made.damping.counts_refutations);
+  EXPECT_EQ(made.growth_interval + made.join_storm_wait, 0s);
 }
 
 TEST(simulate_options, change_any_single_setting) {
