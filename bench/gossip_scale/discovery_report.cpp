@@ -2,7 +2,7 @@
 
 #include <fmt/core.h>
 
-#include "bench/gossip_scale/statistics.hpp"
+#include "bench/gossip_scale/percentile_cells.hpp"
 #include "bench/gossip_scale/svg_plot.hpp"
 #include "bench/gossip_scale/write_file.hpp"
 
@@ -21,37 +21,35 @@ void print_discovery_table(const std::vector<detector_report>& detectors) {
   fmt::print("\n{:>42} {:>39}\n", "out of discovery", "healthy nodes out");
   fmt::print(format, "detector", "members", "p50", "p99", "of faults", "changes", "node-s", "%",
              "bytes/s");
+  percentile_cells times;
   for (const auto& [name, pools] : detectors) {
     for (const auto& pool : pools) {
       const auto& seen = pool.sum.discovery;
-      const auto time = [&](double percent) {
-        return seen.exclusion_s.empty()
-                   ? std::string("-")
-                   : fmt::format("{:.2f} s", percentile(seen.exclusion_s, percent));
-      };
-      fmt::print(format, name, pool.members, time(50), time(99),
+      fmt::print(format, name, pool.members, times.cell(seen.exclusion_s, 50),
+                 times.cell(seen.exclusion_s, 99),
                  fmt::format("{}/{}", seen.exclusion_s.size(), seen.faults), seen.changes,
                  fmt::format("{:.1f}", seen.wrongly_excluded_node_s),
                  fmt::format("{:.5f}", seen.wrongly_excluded_percent()),
                  fmt::format("{:.0f}", sent_bytes_per_second(pool.sum, pool.members)));
     }
   }
+  fmt::print("{}", times.footnote());
 }
 
 bool write_discovery_plots(const std::string& folder,
                            const std::vector<detector_report>& detectors) {
   const bool has_one_size = detectors.back().pools.size() == 1;
-  std::vector<curve> times;
+  std::vector<curve> distributions;
+  std::vector<times_by_size> times;
   std::vector<bar> errors;
   std::vector<bar> bandwidths;
   for (const auto& [name, pools] : detectors) {
-    auto& line = times.emplace_back(curve{name, {}});
+    auto& line = times.emplace_back(times_by_size{name, {}});
     for (const auto& pool : pools) {
       const auto& seen = pool.sum.discovery;
       if (has_one_size)
-        line = distribution_of(name, seen.exclusion_s);
-      else if (!seen.exclusion_s.empty())
-        line.points.emplace_back(pool.members, percentile(seen.exclusion_s, 50));
+        distributions.push_back(distribution_of(name, seen.exclusion_s));
+      line.sizes.emplace_back(pool.members, seen.exclusion_s);
       const auto label = fmt::format("{}, {}", name, pool.members);
       errors.push_back({label, seen.wrongly_excluded_node_s});
       bandwidths.push_back({label, sent_bytes_per_second(pool.sum, pool.members)});
@@ -59,9 +57,8 @@ bool write_discovery_plots(const std::string& folder,
   }
   const std::string title = "Time until a faulty node leaves discovery";
   return write_file(folder, "exclusion_time.svg",
-                    has_one_size ? line_plot(title, "seconds", "% of exclusions", times)
-                                 : line_plot(title, "members", "seconds, median", times,
-                                             axis::logarithmic)) &&
+                    has_one_size ? line_plot(title, "seconds", "% of exclusions", distributions)
+                                 : times_by_size_plot(title, times)) &&
          write_file(folder, "exclusion_errors.svg",
                     bar_plot("Healthy nodes out of discovery, node-seconds", errors)) &&
          write_file(folder, "exclusion_bandwidth.svg",

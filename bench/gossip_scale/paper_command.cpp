@@ -82,7 +82,7 @@ bar share_bar(const std::string& name, const std::vector<double>& values,
               double paper) {
   const double of = sum_of(baseline);
   if (of == 0)
-    return {.name = name};
+    return {.name = name, .label = "SWIM had none"};
   const auto sure = &values == &baseline ? bounds{} : bounds_of_ratio(values, baseline, strata);
   return {.name = name,
           .value = 100 * sum_of(values) / of,
@@ -112,17 +112,19 @@ bool write_plots(const std::string& folder, const std::vector<paper_configuratio
     if (name == "swim" || name == "lifeguard" || name == "lifeguard-2-6" || name == "agent")
       latencies.push_back(distribution_of(name, each.first_detection_s));
   }
-  return write_file(folder, "paper_false_positives.svg",
-                    bar_plot("False positives at all members, % of SWIM's (95 %); red: the paper",
-                             at_all)) &&
-         write_file(
-             folder, "paper_at_healthy.svg",
-             bar_plot("False positives at healthy members, % of SWIM's (95 %); red: the paper",
-                      at_healthy)) &&
-         write_file(folder, "paper_load.svg",
-                    bar_plot("Messages, % of SWIM's (95 %); red: the paper", load)) &&
-         write_file(folder, "paper_latency.svg",
-                    line_plot("First detection of an anomaly", "seconds", "% detected", latencies));
+  const std::string note = found.is_partial() ? " (partial sweep)" : "";
+  const auto write_shares = [&](const char* file, const std::string& what,
+                                const std::vector<bar>& bars) {
+    return found.interval_strata.empty() ||
+           write_file(folder, file,
+                      bar_plot(what + ", % of SWIM's (95 %); red: the paper" + note, bars));
+  };
+  return write_shares("paper_false_positives.svg", "False positives at all members", at_all) &&
+         write_shares("paper_at_healthy.svg", "False positives at healthy members", at_healthy) &&
+         write_shares("paper_load.svg", "Messages", load) &&
+         (found.threshold_runs == 0 || write_file(folder, "paper_latency.svg",
+                                                  line_plot("First detection of an anomaly" + note,
+                                                            "seconds", "% detected", latencies)));
 }
 
 }  // namespace

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <numeric>
 #include <set>
+#include <utility>
 
 #include <fmt/format.h>
 
@@ -22,13 +23,16 @@ struct measured {
   int digits = 0;  // after the point, of the figure a run
 };
 
-double a_run(const std::vector<double>& each_run, double unit) {
-  return each_run.empty() ? 0 : sum_of(each_run) / static_cast<double>(each_run.size()) / unit;
+// Samples that are all alike say nothing about their spread.
+std::string interval_text(double low, double high) {
+  const auto from = fmt::format("{:.2f}", low);
+  const auto to = fmt::format("{:.2f}", high);
+  return from == to ? "" : fmt::format(" ({} to {})", from, to);
 }
 
 // "a run | the paper's | share (low to high) | the paper's".
 std::string cells(const measured& what, double paper_percent, double paper_baseline) {
-  std::string text = fmt::format("{:.{}f} | ", a_run(what.each_run, what.unit), what.digits);
+  std::string text = fmt::format("{:.{}f} | ", mean_of(what.each_run) / what.unit, what.digits);
   if (paper_percent > 0)
     text += fmt::format("{:.{}f}", paper_percent * paper_baseline / 100, what.digits);
   text += " | ";
@@ -37,17 +41,18 @@ std::string cells(const measured& what, double paper_percent, double paper_basel
     const auto sure = bounds_of_ratio(what.each_run, what.baseline, what.strata);
     text += fmt::format("{:.2f}", 100 * sum_of(what.each_run) / of);
     if (&what.each_run != &what.baseline)
-      text += fmt::format(" ({:.2f} to {:.2f})", 100 * sure.low, 100 * sure.high);
+      text += interval_text(100 * sure.low, 100 * sure.high);
   }
   return text + " | " + (paper_percent > 0 ? fmt::format("{:.2f}", paper_percent) : "");
 }
 
 std::string seconds_cells(const std::vector<double>& values, double percent, double paper) {
   std::string text;
-  if (!values.empty()) {
+  if (has_samples_for(values.size(), percent)) {
     const auto sure = bounds_of_percentile(values, percent);
-    text =
-        fmt::format("{:.2f} ({:.2f} to {:.2f})", percentile(values, percent), sure.low, sure.high);
+    text = fmt::format("{:.2f}", percentile(values, percent)) + interval_text(sure.low, sure.high);
+  } else if (!values.empty()) {
+    text = fmt::format("max {:.2f} (n = {})", percentile(values, 100), values.size());
   }
   return text + " | " + (paper > 0 ? fmt::format("{:.2f}", paper) : "");
 }
@@ -122,6 +127,11 @@ bool is_threshold(const paper_run& run) {
   return run.what.what.anomalies.ends_when_whole;
 }
 
+// The experiment, and its repetition.
+std::pair<bool, std::string> repetition_of(const paper_run& run) {
+  return {is_threshold(run), run.key.substr(run.key.rfind("-r"))};
+}
+
 bool is_long(const paper_run& run) {
   return run.what.what.anomalies.length >= long_anomaly;
 }
@@ -152,14 +162,18 @@ sweep_summary summarize(const std::vector<paper_run>& plan,
                         const std::map<std::string, kept_result>& results) {
   sweep_summary found;
   found.configurations.resize(paper_configurations().size());
-  std::set<std::string> incomplete;
-  for (const auto& each : plan)
-    if (!results.contains(each.key))
-      incomplete.insert(anomaly_of(each.key));
+  found.planned_runs = plan.size();
+  std::set<std::pair<bool, std::string>> incomplete;
+  for (const auto& each : plan) {
+    if (results.contains(each.key))
+      ++found.completed_runs;
+    else
+      incomplete.insert(repetition_of(each));
+  }
   std::map<std::string, std::size_t> strata;
   for (const auto& each : plan) {
     const auto anomaly = anomaly_of(each.key);
-    if (incomplete.contains(anomaly))
+    if (incomplete.contains(repetition_of(each)))
       continue;
     add(each, results.at(each.key), found.configurations[each.configuration]);
     if (each.configuration != 0)
@@ -177,13 +191,24 @@ sweep_summary summarize(const std::vector<paper_run>& plan,
 
 std::string paper_tables(const std::vector<paper_configuration>& configurations,
                          const sweep_summary& found) {
-  if (found.is_empty())
-    return "No anomaly has been run with all configurations yet.\n";
-  return fmt::format("{} interval runs and {} threshold runs of each of {} configurations\n",
+  std::string text;
+  if (found.is_partial())
+    text = fmt::format(
+        "**Partial: {} of {} runs are complete.** Only whole repetitions of an experiment are "
+        "reported. Run the command again, without -report, to resume.\n\n",
+        found.completed_runs, found.planned_runs);
+  const bool has_intervals = !found.interval_strata.empty();
+  if (!has_intervals && found.threshold_runs == 0)
+    return text + "No experiment has a whole repetition yet.\n";
+  return text +
+         fmt::format("{} interval runs and {} threshold runs of each of {} configurations\n",
                      found.interval_strata.size(), found.threshold_runs,
                      found.configurations.size()) +
-         false_positive_table(configurations, found) + latency_table(configurations, found) +
-         load_table(configurations, found);
+         (has_intervals ? false_positive_table(configurations, found)
+                        : "\nFalse positives and load: not measured yet.\n") +
+         (found.threshold_runs > 0 ? latency_table(configurations, found)
+                                   : "\nDetection times: not measured yet.\n") +
+         (has_intervals ? load_table(configurations, found) : "");
 }
 
 }  // namespace troupe::gossip_scale

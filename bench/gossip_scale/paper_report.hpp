@@ -30,20 +30,23 @@ struct sweep_summary {
   std::size_t threshold_runs = 0;            // of each configuration
   std::vector<std::size_t> interval_strata;  // an interval run each: equal if only the seed differs
   std::size_t long_anomalies = 0;  // members that stood still for 16 s and more in threshold runs
+  std::size_t planned_runs = 0;
+  std::size_t completed_runs = 0;
 
-  bool is_empty() const { return threshold_runs + interval_strata.size() == 0; }
+  bool is_partial() const { return completed_runs < planned_runs; }
 };
 
 // As the paper does, false positives and load are counted in interval runs, latencies in threshold
-// runs. Only anomalies that every configuration has been through count, so that a sweep in its
-// midst compares like with like.
+// runs. Only whole repetitions of either experiment count: the short anomalies run first, so a part
+// of one cannot be compared with the paper.
 sweep_summary summarize(const std::vector<paper_run>& plan,
                         const std::map<std::string, kept_result>& results);
 
 // Of all.
 double sum_of(const std::vector<double>& values);
 
-// Markdown: false positives, latencies, load.
+// Markdown: false positives, latencies, load. An experiment without a whole repetition has no
+// table.
 std::string paper_tables(const std::vector<paper_configuration>& configurations,
                          const sweep_summary& found);
 

@@ -49,7 +49,8 @@ void declare_pool(messages::go_flags& flags, raw_options& raw, simulate_options&
       .add("members", &raw.members, "pool size (128); a list such as 128,1000,10000 compares sizes")
       .add("settings", &raw.settings,
            "preset (lan): lan or agent, wan, local, development; consul; the paper's swim, "
-           "lha-probe, lha-suspicion, buddy, lifeguard; or any other configuration that the paper command "
+           "lha-probe, lha-suspicion, buddy, lifeguard; or any other configuration that the paper "
+           "command "
            "reports")
       .add("as-agents", &raw.as_agents,
            "give members an agent's tags and coordinates, and report compressed bytes")

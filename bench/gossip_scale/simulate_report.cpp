@@ -7,6 +7,7 @@
 #include <fmt/format.h>
 #include <sys/resource.h>
 
+#include "bench/gossip_scale/percentile_cells.hpp"
 #include "bench/gossip_scale/statistics.hpp"
 #include "bench/gossip_scale/svg_plot.hpp"
 #include "bench/gossip_scale/write_file.hpp"
@@ -19,11 +20,40 @@ using messages::result;
 
 namespace {
 
-std::string percentiles(const std::vector<double>& values) {
+void print_row(const std::string& name, const std::string& value) {
+  fmt::print("  {:<44} {}\n", name, value);
+}
+
+// The percentiles that there are enough samples for, or else the range.
+void print_times(const std::string& name, const std::vector<double>& values) {
   if (values.empty())
-    return "-";
-  return fmt::format("{:.2f} / {:.2f} / {:.2f} s (n = {})", percentile(values, 50),
-                     percentile(values, 99), percentile(values, 99.9), values.size());
+    return print_row(name, "-");
+  if (values.size() == 1)
+    return print_row(name, fmt::format("{:.2f} s (n = 1)", values.front()));
+  std::string labels;
+  std::string times;
+  const auto add = [&](const std::string& label, double percent) {
+    labels += (labels.empty() ? "" : " / ") + label;
+    times += fmt::format("{}{:.2f}", times.empty() ? "" : " / ", percentile(values, percent));
+  };
+  if (!has_samples_for(values.size(), 50))
+    add("min", 0);
+  for (const double percent : {50.0, 99.0, 99.9})
+    if (has_samples_for(values.size(), percent))
+      add(fmt::format("p{}", percent), percent);
+  if (!has_samples_for(values.size(), 99.9))
+    add("max", 100);
+  print_row(name + ", " + labels, fmt::format("{} s (n = {})", times, values.size()));
+}
+
+// Empty unless runs are missing.
+std::string partial_note(const simulate_options& options, const std::vector<pool_report>& pools) {
+  std::size_t done = 0;
+  for (const auto& each : pools)
+    done += each.runs.done.size();
+  const auto planned = options.runs * options.sizes.size();
+  return done == planned ? ""
+                         : fmt::format(" (partial: stopped after {} of {} runs)", done, planned);
 }
 
 double peak_memory_bytes() {
@@ -44,18 +74,16 @@ double millions_a_core_second(const pool_report& of, std::uint64_t count) {
   return static_cast<double>(count) / of.runs.busy_s / 1e6;
 }
 
-void print_one(const simulate_options& options, const pool_report& of) {
+void print_one(const simulate_options& options, const pool_report& of, const std::string& note) {
   const auto& what = options.what;
   const auto& sum = of.sum;
   const double member_seconds = sum.virtual_s * of.members;
   fmt::print("{} members, {}, {} runs{}\n", of.members, title_of(options), of.runs.done.size(),
-             of.runs.is_complete ? "" : " (stopped early)");
-  const auto row = [](const char* name, const std::string& value) {
-    fmt::print("  {:<44} {}\n", name, value);
-  };
-  row("first suspicion, p50 / p99 / p99.9", percentiles(sum.first_suspicion_s));
-  row("first detection, p50 / p99 / p99.9", percentiles(sum.first_detection_s));
-  row("full dissemination, p50 / p99 / p99.9", percentiles(sum.full_dissemination_s));
+             note);
+  const auto row = print_row;
+  print_times("first suspicion", sum.first_suspicion_s);
+  print_times("first detection", sum.first_detection_s);
+  print_times("full dissemination", sum.full_dissemination_s);
   row("undetected by some healthy member", fmt::format("{}", sum.undetected));
   row("false positives, at all; at healthy members",
       fmt::format("{}; {}", sum.false_positives, sum.false_positives_at_healthy));
@@ -67,8 +95,8 @@ void print_one(const simulate_options& options, const pool_report& of) {
                     sum.faulty_out_in_quarter(1), sum.faulty_out_in_quarter(2),
                     sum.faulty_out_in_quarter(3)));
   if (!sum.failures_per_faulty.empty())
-    row("times that each was declared failed, median",
-        fmt::format("{:.1f}", percentile(sum.failures_per_faulty, 50)));
+    row("times that each was declared failed, mean",
+        fmt::format("{:.1f}", mean_of(sum.failures_per_faulty)));
   if (what.bootstrap)
     row("convergence; distinct view sizes",
         sum.whole_views_s < 0
@@ -104,16 +132,13 @@ void print_one(const simulate_options& options, const pool_report& of) {
 
 // A line a size, to see what grows with it.
 void print_sizes(const simulate_options& options, const std::vector<pool_report>& pools) {
-  const bool is_whole =
-      std::ranges::all_of(pools, [](const auto& each) { return each.runs.is_complete; });
   fmt::print("{} runs per size, {}{}\n", options.runs, title_of(options),
-             is_whole ? "" : " (stopped early)");
+             partial_note(options, pools));
   fmt::print("{:>7} {:>16} {:>16} {:>19} {:>16} {:>10} {:>8} {:>16}\n", "members",
              "first suspicion", "first detection", "full dissemination", "false positives",
              "packets/s", "bytes/s", "messages/core-s");
-  const auto median = [](const std::vector<double>& values) {
-    return values.empty() ? std::string{"-"} : fmt::format("{:.2f} s", percentile(values, 50));
-  };
+  percentile_cells times;
+  const auto median = [&](const std::vector<double>& values) { return times.cell(values, 50); };
   for (const auto& each : pools) {
     const auto& sum = each.sum;
     const double member_seconds = sum.virtual_s * each.members;
@@ -125,8 +150,8 @@ void print_sizes(const simulate_options& options, const std::vector<pool_report>
   }
   fmt::print(
       "times are medians; a member's packets are during the run, its bytes in steady state; peak "
-      "memory {:.0f} MB\n",
-      peak_memory_bytes() / 1e6);
+      "memory {:.0f} MB\n{}",
+      peak_memory_bytes() / 1e6, times.footnote());
 }
 
 constexpr const char* columns[] = {"members",
@@ -150,10 +175,15 @@ constexpr const char* columns[] = {"members",
                                    "exclusion_median_s",
                                    "wrongly_excluded_node_s",
                                    "steady_bytes_per_s",
-                                   "steady_push_pull_bytes_per_s"};
+                                   "steady_push_pull_bytes_per_s",
+                                   "first_suspicion_samples",
+                                   "first_detection_samples",
+                                   "full_dissemination_samples",
+                                   "exclusion_samples",
+                                   "complete"};
 
-// An absent figure is empty.
-std::vector<std::string> cells_of(const pool_report& pool, const figures& one) {
+// An absent figure is empty. The medians are raw data: with one fault in a run, its time.
+std::vector<std::string> cells_of(const pool_report& pool, const figures& one, bool is_complete) {
   const auto median = [](const std::vector<double>& values) {
     return values.empty() ? std::string{} : fmt::format("{:.6f}", percentile(values, 50));
   };
@@ -180,24 +210,31 @@ std::vector<std::string> cells_of(const pool_report& pool, const figures& one) {
               ? std::string{}
               : fmt::format("{:.3f}", one.discovery.wrongly_excluded_node_s),
           fmt::format("{:.1f}", pool.steady.total()),
-          fmt::format("{:.1f}", pool.steady.push_pull)};
+          fmt::format("{:.1f}", pool.steady.push_pull),
+          fmt::format("{}", one.first_suspicion_s.size()),
+          fmt::format("{}", one.first_detection_s.size()),
+          fmt::format("{}", one.full_dissemination_s.size()),
+          fmt::format("{}", one.discovery.exclusion_s.size()),
+          is_complete ? "true" : "false"};
 }
 
+using run_rows = std::vector<std::vector<std::string>>;
+
 // All runs, of all sizes.
-std::vector<std::vector<std::string>> rows_of(const std::vector<pool_report>& pools) {
-  std::vector<std::vector<std::string>> rows;
+run_rows rows_of(const std::vector<pool_report>& pools, bool is_complete) {
+  run_rows rows;
   for (const auto& pool : pools)
     for (const auto& each : pool.runs.done)
-      rows.push_back(cells_of(pool, each));
+      rows.push_back(cells_of(pool, each, is_complete));
   return rows;
 }
 
-bool write_csv(const std::string& file, const std::vector<pool_report>& pools) {
+bool write_csv(const std::string& file, const run_rows& rows) {
   std::ofstream out{file};
   for (std::size_t i = 0; i < std::size(columns); ++i)
     out << (i == 0 ? "" : ",") << columns[i];
   out << "\n";
-  for (const auto& cells : rows_of(pools)) {
+  for (const auto& cells : rows) {
     for (std::size_t i = 0; i < cells.size(); ++i)
       out << (i == 0 ? "" : ",") << cells[i];
     out << "\n";
@@ -205,11 +242,11 @@ bool write_csv(const std::string& file, const std::vector<pool_report>& pools) {
   return static_cast<bool>(out.flush());
 }
 
-bool write_json(const std::string& file, const std::vector<pool_report>& pools) {
+bool write_json(const std::string& file, const run_rows& rows) {
   std::ofstream out{file};
   out << "[";
   bool is_first = true;
-  for (const auto& cells : rows_of(pools)) {
+  for (const auto& cells : rows) {
     out << (std::exchange(is_first, false) ? "\n" : ",\n") << "  {";
     for (std::size_t i = 0; i < cells.size(); ++i)
       out << (i == 0 ? "" : ", ") << '"' << columns[i]
@@ -231,7 +268,7 @@ std::vector<curve> over_time(const run_report& report,
   return made;
 }
 
-bool plot_one(const std::string& folder, const pool_report& pool) {
+bool plot_one(const std::string& folder, const pool_report& pool, const std::string& note) {
   const auto& report = pool.runs;
   const auto& sum = pool.sum;
   std::vector<bar> false_positives;
@@ -239,66 +276,67 @@ bool plot_one(const std::string& folder, const pool_report& pool) {
     false_positives.push_back(
         {fmt::format("seed {}", each.seed), static_cast<double>(each.false_positives)});
   return write_file(folder, "latency.svg",
-                    line_plot("Detection", "seconds", "% of detections",
+                    line_plot("Detection" + note, "seconds", "% of detections",
                               {distribution_of("first suspicion", sum.first_suspicion_s),
                                distribution_of("first detection", sum.first_detection_s),
                                distribution_of("full dissemination", sum.full_dissemination_s)})) &&
          write_file(folder, "load.svg",
-                    line_plot("Load", "seconds", "packets per member-second",
+                    line_plot("Load" + note, "seconds", "packets per member-second",
                               over_time(report, &figures::packets_a_second))) &&
          (sum.distinct_view_sizes == 0 ||
           write_file(folder, "views.svg",
-                     line_plot("Members with a complete view", "seconds", "% of members",
+                     line_plot("Members with a complete view" + note, "seconds", "% of members",
                                over_time(report, &figures::whole_views)))) &&
          write_file(folder, "false_positives.svg",
-                    bar_plot("False positives per run", false_positives));
+                    bar_plot("False positives per run" + note, false_positives));
 }
 
-// Medians of a figure by the number of members.
-curve by_size(const std::string& name, const std::vector<pool_report>& pools,
-              std::vector<double> figures::*values) {
-  curve made{name, {}};
-  for (const auto& each : pools)
-    if (const auto& all = each.sum.*values; !all.empty())
-      made.points.emplace_back(each.members, percentile(all, 50));
-  return made;
+std::string load_by_size_plot(const std::string& title, const std::vector<pool_report>& pools) {
+  std::vector<curve> load{{"total", {}}, {"push/pull", {}}, {"packets", {}}};
+  for (const auto& each : pools) {
+    load[0].points.emplace_back(each.members, each.steady.total());
+    load[1].points.emplace_back(each.members, each.steady.push_pull);
+    load[2].points.emplace_back(each.members, each.steady.packets);
+  }
+  return line_plot(title, "members", "bytes per member-second, in steady state", load,
+                   axis::logarithmic);
 }
 
-bool plot_sizes(const std::string& folder, const std::vector<pool_report>& pools) {
-  curve load{"packets", {}};
-  for (const auto& each : pools)
-    load.points.emplace_back(each.members, static_cast<double>(each.sum.total.packets_sent) /
-                                               each.sum.virtual_s / each.members);
-  return write_file(
-             folder, "latency_by_members.svg",
-             line_plot("Detection by the number of members", "members", "seconds, median",
-                       {by_size("first suspicion", pools, &figures::first_suspicion_s),
-                        by_size("first detection", pools, &figures::first_detection_s),
-                        by_size("full dissemination", pools, &figures::full_dissemination_s)},
-                       axis::logarithmic)) &&
+bool plot_sizes(const std::string& folder, const std::vector<pool_report>& pools,
+                const std::string& note) {
+  std::vector<times_by_size> times{
+      {"first suspicion", {}}, {"first detection", {}}, {"full dissemination", {}}};
+  for (const auto& each : pools) {
+    times[0].sizes.emplace_back(each.members, each.sum.first_suspicion_s);
+    times[1].sizes.emplace_back(each.members, each.sum.first_detection_s);
+    times[2].sizes.emplace_back(each.members, each.sum.full_dissemination_s);
+  }
+  return write_file(folder, "latency_by_members.svg",
+                    times_by_size_plot("Detection by the number of members" + note, times)) &&
          write_file(folder, "load_by_members.svg",
-                    line_plot("Load by the number of members", "members",
-                              "packets per member-second", {load}, axis::logarithmic));
+                    load_by_size_plot("Load by the number of members" + note, pools));
 }
 
 }  // namespace
 
 void print_table(const simulate_options& options, const std::vector<pool_report>& pools) {
   if (pools.size() == 1)
-    print_one(options, pools.front());
+    print_one(options, pools.front(), partial_note(options, pools));
   else
     print_sizes(options, pools);
 }
 
 result<void> write_files(const simulate_options& options, const std::vector<pool_report>& pools) {
-  if (!options.csv_file.empty() && !write_csv(options.csv_file, pools))
+  const auto note = partial_note(options, pools);
+  const auto rows = rows_of(pools, note.empty());
+  if (!options.csv_file.empty() && !write_csv(options.csv_file, rows))
     return failure{errc::io, "cannot write " + options.csv_file};
-  if (!options.json_file.empty() && !write_json(options.json_file, pools))
+  if (!options.json_file.empty() && !write_json(options.json_file, rows))
     return failure{errc::io, "cannot write " + options.json_file};
   if (options.plot_folder.empty())
     return {};
-  if (!(pools.size() == 1 ? plot_one(options.plot_folder, pools.front())
-                          : plot_sizes(options.plot_folder, pools)))
+  if (!(pools.size() == 1 ? plot_one(options.plot_folder, pools.front(), note)
+                          : plot_sizes(options.plot_folder, pools, note)))
     return failure{errc::io, "cannot write plots into " + options.plot_folder};
   return {};
 }

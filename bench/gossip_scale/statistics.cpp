@@ -19,7 +19,7 @@ double variance_of_sum(const std::vector<double>& values) {
   if (values.size() < 2)
     return 0;
   const auto n = static_cast<double>(values.size());
-  const double mean = std::accumulate(values.begin(), values.end(), 0.0) / n;
+  const double mean = mean_of(values);
   double squares = 0;
   for (const double each : values)
     squares += (each - mean) * (each - mean);
@@ -27,6 +27,10 @@ double variance_of_sum(const std::vector<double>& values) {
 }
 
 }  // namespace
+
+double mean_of(const std::vector<double>& values) {
+  return std::accumulate(values.begin(), values.end(), 0.0) / static_cast<double>(values.size());
+}
 
 double percentile(std::vector<double> values, double percent) {
   if (values.empty())
@@ -36,6 +40,21 @@ double percentile(std::vector<double> values, double percent) {
   const auto at = values.begin() + static_cast<std::ptrdiff_t>(std::max<std::size_t>(rank, 1) - 1);
   std::nth_element(values.begin(), at, values.end());
   return *at;
+}
+
+bool has_samples_for(std::size_t samples, double percent) {
+  constexpr double rounding = 1e-6;  // 100 - 99.9 is less than 0.1
+  return static_cast<double>(samples) * (100 - percent) / 100 >= 3 - rounding;
+}
+
+double percentile_or_max(const std::vector<double>& values, double percent) {
+  return percentile(values, has_samples_for(values.size(), percent) ? percent : 100);
+}
+
+// Wilson and Hilferty's approximation.
+double count_upper_bound(std::uint64_t count) {
+  const auto next = static_cast<double>(count + 1);
+  return count == 0 ? 3 : next * std::pow(1 - 1 / (9 * next) + 1.645 / (3 * std::sqrt(next)), 3);
 }
 
 bounds bounds_of_ratio(const std::vector<double>& values, const std::vector<double>& baseline,

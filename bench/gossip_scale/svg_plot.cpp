@@ -6,6 +6,8 @@
 
 #include <fmt/format.h>
 
+#include "bench/gossip_scale/statistics.hpp"
+
 namespace troupe::gossip_scale {
 
 namespace {
@@ -14,21 +16,6 @@ constexpr double width = 720;
 constexpr double left = 180;
 constexpr double top = 50;
 constexpr const char* colors[] = {"#1b6ca8", "#c8553d", "#3a7d44", "#8e44ad", "#b8860b", "#444444"};
-
-std::string escaped(const std::string& text) {
-  std::string made;
-  for (const char each : text) {
-    if (each == '<')
-      made += "&lt;";
-    else if (each == '>')
-      made += "&gt;";
-    else if (each == '&')
-      made += "&amp;";
-    else
-      made += each;
-  }
-  return made;
-}
 
 std::string text_at(double x, double y, const char* anchor, const std::string& text) {
   return fmt::format("<text x=\"{:.1f}\" y=\"{:.1f}\" text-anchor=\"{}\">{}</text>\n", x, y, anchor,
@@ -163,6 +150,21 @@ std::string threshold_lines(const field& of, const std::vector<threshold>& thres
 
 }  // namespace
 
+std::string escaped(const std::string& text) {
+  std::string made;
+  for (const char each : text) {
+    if (each == '<')
+      made += "&lt;";
+    else if (each == '>')
+      made += "&gt;";
+    else if (each == '&')
+      made += "&amp;";
+    else
+      made += each;
+  }
+  return made;
+}
+
 std::string bar_plot(const std::string& title, const std::vector<bar>& bars) {
   constexpr double step = 24;
   constexpr double right = 90;
@@ -180,7 +182,7 @@ std::string bar_plot(const std::string& title, const std::vector<bar>& bars) {
     if (each.mark >= 0)
       body += box_at(left + each.mark * scale - 1, y - 2, 3, 20, colors[1]);
     body += text_at(left + std::max({each.value, each.mark, each.high}) * scale + 8, y + 13,
-                    "start", fmt::format("{:.2f}", each.value));
+                    "start", each.label.empty() ? fmt::format("{:.2f}", each.value) : each.label);
     y += step;
   }
   return framed(title, y + step, body);
@@ -194,11 +196,32 @@ std::string line_plot(const std::string& title, const std::string& x_name,
     std::string way;
     for (const auto& [x, y] : curves[i].points)
       way += fmt::format("{:.1f},{:.1f} ", drawn.x_at(x), drawn.y_at(y));
-    body +=
-        fmt::format("<polyline points=\"{}\" fill=\"none\" stroke=\"{}\" stroke-width=\"2\"/>\n",
-                    way, colors[i % std::size(colors)]);
+    const auto* color = colors[i % std::size(colors)];
+    body += fmt::format(
+        "<polyline points=\"{}\" fill=\"none\" stroke=\"{}\" stroke-width=\"2\"/>\n", way, color);
+    if (const auto& points = curves[i].points; points.size() == 1)
+      body +=
+          box_at(drawn.x_at(points[0].first) - 3, drawn.y_at(points[0].second) - 3, 6, 6, color);
   }
   return framed(title, field::bottom + 50, body);
+}
+
+std::string times_by_size_plot(const std::string& title, const std::vector<times_by_size>& lines) {
+  bool has_medians = true;
+  for (const auto& line : lines)
+    for (const auto& [members, seconds] : line.sizes)
+      has_medians = has_medians && (seconds.empty() || has_samples_for(seconds.size(), 50));
+  std::vector<curve> curves;
+  for (const auto& line : lines) {
+    auto& points = curves.emplace_back(curve{line.name, {}}).points;
+    for (const auto& [members, seconds] : line.sizes)
+      if (!seconds.empty())
+        points.emplace_back(members, percentile(seconds, has_medians ? 50 : 100));
+  }
+  return line_plot(
+      title, "members",
+      has_medians ? "seconds, median" : "seconds, maximum (too few samples for medians)", curves,
+      axis::logarithmic);
 }
 
 std::string scatter_plot(const std::string& title, const std::string& x_name,
@@ -218,7 +241,7 @@ std::string scatter_plot(const std::string& title, const std::string& x_name,
 curve distribution_of(const std::string& name, std::vector<double> values) {
   constexpr std::size_t points_max = 200;
   std::sort(values.begin(), values.end());
-  curve made{name, {}};
+  curve made{fmt::format("{} (n = {})", name, values.size()), {}};
   const auto points = std::min(points_max, values.size());
   for (std::size_t i = 1; i <= points; ++i) {
     const auto upto = i * values.size() / points;

@@ -10,11 +10,15 @@ namespace troupe::gossip_scale {
 
 struct bar {
   std::string name;
-  double value = 0;  // not negative
-  double mark = -1;  // a second figure, drawn as a line across; negative: none
-  double low = 0;    // how sure the value is, drawn as a thin line from low to high
-  double high = 0;   // not above low: nothing is drawn
+  double value = 0;     // not negative
+  double mark = -1;     // a second figure, drawn as a line across; negative: none
+  double low = 0;       // how sure the value is, drawn as a thin line from low to high
+  double high = 0;      // not above low: nothing is drawn
+  std::string label{};  // written in place of the value
 };
+
+// As the text of an SVG or HTML element.
+std::string escaped(const std::string& text);
 
 // Lying bars, the values written beside them.
 std::string bar_plot(const std::string& title, const std::vector<bar>& bars);
@@ -34,6 +38,14 @@ std::string line_plot(const std::string& title, const std::string& x_name,
                       const std::string& y_name, const std::vector<curve>& curves,
                       axis x_axis = axis::linear);
 
+struct times_by_size {
+  std::string name;
+  std::vector<std::pair<std::uint32_t, std::vector<double>>> sizes;  // members; seconds
+};
+
+// Lines of the medians, or of the maxima if any point has too few samples for a median.
+std::string times_by_size_plot(const std::string& title, const std::vector<times_by_size>& lines);
+
 // A vertical line. One outside the field is left out.
 struct threshold {
   std::string name;
@@ -45,7 +57,8 @@ std::string scatter_plot(const std::string& title, const std::string& x_name,
                          const std::string& y_name, const std::vector<curve>& groups, axis x_axis,
                          const std::vector<threshold>& thresholds = {});
 
-// The share, in percent, of values up to each of them; at most 200 points.
+// The share, in percent, of values up to each of them; at most 200 points. The name gets their
+// number.
 curve distribution_of(const std::string& name, std::vector<double> values);
 
 }  // namespace troupe::gossip_scale

@@ -76,7 +76,10 @@ def test_paper_keeps_its_runs_when_interrupted(tmp_path):
             wait_for(lambda: results.exists() and results.read_text().count("\n") > 20, what="a run of each configuration", seconds=60)
         finally:
             process.send_signal(signal.SIGINT)
-    assert "| agent |" in run([*arguments, "-report"], tmp_path)
+    output = run([*arguments, "-report"], tmp_path)
+    kept = len(results.read_text().splitlines()) - 1  # after the header
+    assert f"Partial: {kept} of 2040 runs are complete" in output
+    assert "78.47" not in output, "an unfinished experiment is compared with the paper"
 
 
 @pytest.mark.parametrize("arguments", commands(LIVE_GUIDE, "live"), ids=" ".join)

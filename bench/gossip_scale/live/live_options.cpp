@@ -78,8 +78,8 @@ failure bad(std::string why) {
 result<swim_settings> settings_of(const raw_options& raw, const live_options& made,
                                   const detector_options& detector) {
   const auto& name = made.settings_name;
-  const bool is_agents =
-      name == "lan" || name == "wan" || name == "local" || name == "consul" || (name == "development" && raw.serf == 0);
+  const bool is_agents = name == "lan" || name == "wan" || name == "local" || name == "consul" ||
+                         (name == "development" && raw.serf == 0);
   auto found = is_agents ? settings_named(name) : std::nullopt;
   if (!found)
     return bad("-settings " + name +

@@ -5,6 +5,7 @@
 
 #include <fmt/format.h>
 
+#include "bench/gossip_scale/statistics.hpp"
 #include "messages/json/json_writer.hpp"
 
 namespace troupe::gossip_scale {
@@ -35,8 +36,9 @@ class page {
 };
 
 void put_joining(const live_options& options, const live_report& report, page& into) {
+  const char* unfinished = report.is_complete ? "timed out" : "not reached";
   into.row("convergence after the last join", "{}",
-           report.whole_views_s < 0 ? fmt::format("timed out: {} of {} views are complete",
+           report.whole_views_s < 0 ? fmt::format("{}: {} of {} views are complete", unfinished,
                                                   report.whole_views, options.members)
                                     : fmt::format("{:.2f} s", report.whole_views_s));
   if (options.serf_members > 0)
@@ -47,10 +49,13 @@ void put_joining(const live_options& options, const live_report& report, page& i
   into.row("CPU while joining", "{:.0f} us per member-second", report.joining_cpu_us);
   into.row(
       "broadcast queues drained after", "{}",
-      report.settle_s < 0 ? std::string("timed out") : fmt::format("{:.0f} s", report.settle_s));
+      report.settle_s < 0 ? std::string(unfinished) : fmt::format("{:.0f} s", report.settle_s));
 }
 
 void put_costs(const live_options& options, const live_report& report, page& into) {
+  // Stopped before this phase: zeros would look like measurements.
+  if (!report.is_complete && report.quiet_s < 1)
+    return into.line("idle cost not measured");
   into.line("idle for {:.0f} s; cost per member of troupe{}", report.quiet_s,
             options.serf_members > 0 ? " and of serf" : "");
   const auto both = [&](const char* name, double ours, double serf, const char* unit) {
@@ -97,12 +102,13 @@ void put_noticed(const live_options& options, const live_report& report, page& i
 
 // -- over all mishaps of a kind ------------------------------------------------------------
 
-double median_of(std::vector<double> values) {
+// Negative values are unknown, and not counted.
+std::string summary_text(std::vector<double> values) {
   std::erase_if(values, [](double each) { return each < 0; });
   if (values.empty())
-    return -1;
-  std::sort(values.begin(), values.end());
-  return values[values.size() / 2];
+    return "-";
+  return fmt::format("{:.2f} s ({} of {})", percentile_or_max(values, 50),
+                     has_samples_for(values.size(), 50) ? "median" : "maximum", values.size());
 }
 
 void put_medians(const live_report& report, page& into) {
@@ -124,8 +130,7 @@ void put_medians(const live_report& report, page& into) {
     if (!first.empty())
       into.row(is_pause ? "paused: first detection / full dissemination"
                         : "killed: first detection / full dissemination",
-               "{} / {} s (medians of {})", seconds_text(median_of(first)),
-               seconds_text(median_of(all)), first.size());
+               "{} / {}", summary_text(first), summary_text(all));
   }
 }
 
@@ -195,11 +200,12 @@ std::string to_text(const live_options& options, const live_report& report) {
   put_costs(options, report, made);
   put_noticed(options, report, made);
   put_medians(report, made);
-  made.row("false positives at healthy and at paused members", "{}, {}",
-           report.after.false_positives_at_healthy, report.after.false_positives_at_paused);
+  if (report.is_complete || !report.after.mishaps.empty())
+    made.row("false positives at healthy and at paused members", "{}, {}",
+             report.after.false_positives_at_healthy, report.after.false_positives_at_paused);
   made.row("load average at the end", "{:.1f}", report.machine_load);
   if (!report.is_complete)
-    made.line("stopped early");
+    made.line("partial: stopped early");
   return made.take();
 }
 

@@ -36,15 +36,16 @@ std::vector<std::string> command_of(const live_options& options, std::uint32_t m
   const auto own = endpoint_of(options, member);
   auto rpc = own;
   ++rpc.port;
-  std::vector<std::string> words = {options.serf_program,
-                                    "agent",
-                                    "-node=" + name_of(options, member),
-                                    "-bind=" + own.text(),
-                                    "-rpc-addr=" + rpc.text(),
-                                    "-profile=" + (options.settings_name == "consul" ? "lan" : options.settings_name),
-                                    "-retry-join=" + endpoint_of(options, 0).text(),
-                                    "-retry-interval=1s",
-                                    "-log-level=info"};
+  std::vector<std::string> words = {
+      options.serf_program,
+      "agent",
+      "-node=" + name_of(options, member),
+      "-bind=" + own.text(),
+      "-rpc-addr=" + rpc.text(),
+      "-profile=" + (options.settings_name == "consul" ? "lan" : options.settings_name),
+      "-retry-join=" + endpoint_of(options, 0).text(),
+      "-retry-interval=1s",
+      "-log-level=info"};
   // As long together as those of ours.
   if (options.has_tags)
     for (const auto& tag :

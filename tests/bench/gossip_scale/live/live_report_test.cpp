@@ -39,7 +39,17 @@ TEST(live_report, shows_both_sides_and_who_noticed_first) {
   EXPECT_THAT(text, HasSubstr("live-3 killed"));
   EXPECT_THAT(text, HasSubstr("serf-4; troupe 10.50 / 11.00 / 12.00 (3 of 3); "
                               "serf 10.00 / 10.00 / - (1 of 2)"));
-  EXPECT_THAT(text, HasSubstr("10.00 / - s (medians of 1)"));
+  EXPECT_THAT(text, HasSubstr("10.00 s (maximum of 1) / -"));
+}
+
+TEST(live_report, gives_a_median_only_of_enough_detected_kills) {
+  auto report = some_report();
+  auto& kills = report.after.mishaps;
+  kills.resize(6, kills.front());
+  kills.front().ours.first_s = kills.front().serf.first_s = 20;
+  EXPECT_THAT(to_text(some_options(), report), HasSubstr("10.00 s (median of 6)"));
+  kills.back().ours.first_s = kills.back().serf.first_s = -1;
+  EXPECT_THAT(to_text(some_options(), report), HasSubstr("20.00 s (maximum of 5)"));
 }
 
 TEST(live_report, says_nothing_of_serf_where_there_is_none) {
@@ -59,9 +69,12 @@ TEST(live_report, says_that_views_did_not_become_whole_and_that_it_was_stopped) 
   report.whole_views = 2;
   report.whole_views_s = -1;
   report.is_complete = false;
+  report.quiet_s = 0;
   const auto text = to_text(some_options(), report);
   EXPECT_THAT(text, HasSubstr("2 of 4 views are complete"));
-  EXPECT_THAT(text, HasSubstr("stopped early"));
+  EXPECT_THAT(text, HasSubstr("partial: stopped early"));
+  EXPECT_THAT(text, Not(HasSubstr("CPU per second")));
+  EXPECT_THAT(text, Not(HasSubstr("timed out")));
 }
 
 TEST(live_report, leaves_unknown_figures_null_in_json) {

@@ -5,6 +5,7 @@
 #include <fstream>
 #include <set>
 
+#include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
 #include "bench/gossip_scale/paper_plan.hpp"
@@ -12,6 +13,9 @@
 
 namespace troupe::gossip_scale {
 namespace {
+
+using testing::HasSubstr;
+using testing::Not;
 
 class paper_results : public testing::Test {
  protected:
@@ -102,16 +106,28 @@ std::map<std::string, kept_result> results_of(const std::vector<paper_run>& plan
   return results;
 }
 
-TEST(paper_report, counts_only_anomalies_that_all_configurations_have_been_through) {
-  const auto plan = paper_plan({.repetitions = 1, .is_quick = true});
-  auto results = results_of(plan, 2);
-  results.erase(plan[paper_configurations().size()].key);
+TEST(paper_report, counts_only_whole_repetitions) {
+  const auto plan = paper_plan({.repetitions = 2, .is_quick = true});
+  auto results = results_of(plan, 2 * (54 + 48));
+  EXPECT_THAT(paper_tables(paper_configurations(), summarize(plan, results)),
+              Not(HasSubstr("Partial")));
+  results.erase(plan.back().key);
   const auto found = summarize(plan, results);
-  EXPECT_EQ(found.threshold_runs, 1U);
-  for (const auto& each : found.configurations)
-    EXPECT_EQ(each.first_detection_s, some.first_detection_s);
-  EXPECT_NE(paper_tables(paper_configurations(), summarize(plan, {})).find("No anomaly"),
-            std::string::npos);
+  EXPECT_EQ(found.threshold_runs, 2 * 54U);
+  EXPECT_EQ(found.interval_strata.size(), 48U);
+  EXPECT_THAT(paper_tables(paper_configurations(), found), HasSubstr("Partial: 4079 of 4080 runs"));
+}
+
+TEST(paper_report, has_no_figures_for_an_unfinished_experiment) {
+  const auto plan = paper_plan({.repetitions = 1, .is_quick = true});
+  const auto after = [&](std::size_t anomalies) {
+    return paper_tables(paper_configurations(), summarize(plan, results_of(plan, anomalies)));
+  };
+  EXPECT_THAT(after(53), Not(HasSubstr("|")));
+  const auto text = after(54 + 3);
+  EXPECT_THAT(text, HasSubstr("False positives and load: not measured yet"));
+  EXPECT_THAT(text, Not(HasSubstr("78.47")));
+  EXPECT_THAT(text, HasSubstr("| 12.25 (12.25 to 13.50) | 12.44 | max 13.50 (n = 108) | 16.96 |"));
 }
 
 TEST(paper_report, counts_false_positives_in_interval_runs_and_latencies_in_threshold_runs) {
@@ -129,9 +145,7 @@ TEST(paper_report, counts_false_positives_in_interval_runs_and_latencies_in_thre
     EXPECT_EQ(each.detected_of_long, 2 * 2 * 9 * 2U);
   }
   const auto text = paper_tables(paper_configurations(), found);
-  EXPECT_NE(text.find("| lifeguard | 3.00 | 1.20 | 100.00 (100.00 to 100.00) | 1.53 |"),
-            std::string::npos)
-      << text;
+  EXPECT_NE(text.find("| lifeguard | 3.00 | 1.20 | 100.00 | 1.53 |"), std::string::npos) << text;
 }
 
 }  // namespace

@@ -18,6 +18,21 @@ TEST(statistics, a_percentile_is_the_nearest_rank) {
   EXPECT_TRUE(std::isnan(percentile({}, 50)));
 }
 
+TEST(statistics, a_percentile_needs_three_samples_beyond_it) {
+  for (const auto& [percent, samples] : {std::pair(50.0, 6U), {99.0, 300U}, {99.9, 3000U}}) {
+    EXPECT_TRUE(has_samples_for(samples, percent)) << percent;
+    EXPECT_FALSE(has_samples_for(samples - 1, percent)) << percent;
+  }
+  EXPECT_EQ(percentile_or_max({1, 2, 3, 4, 5}, 50), 5);
+  EXPECT_EQ(percentile_or_max({1, 2, 3, 4, 5, 6}, 50), 3);
+}
+
+TEST(statistics, the_upper_bound_of_a_count_is_that_of_poisson_tables) {
+  EXPECT_NEAR(count_upper_bound(0), 3.00, 0.02);
+  EXPECT_NEAR(count_upper_bound(1), 4.74, 0.02);
+  EXPECT_NEAR(count_upper_bound(10), 16.96, 0.02);
+}
+
 // 40 conditions with five runs each: counts and shares differ much between conditions.
 TEST(statistics, bounds_of_a_ratio_hold_it_in_95_percent_of_samples) {
   std::mt19937_64 random{17};

@@ -34,6 +34,16 @@ TEST(svg_plot, draws_how_sure_a_bar_is_and_nothing_where_that_is_unknown) {
   EXPECT_EQ(bar_plot("t", {{"a", 10}}).find("<line"), std::string::npos);
 }
 
+TEST(svg_plot, draws_maxima_if_a_size_has_too_few_samples_for_a_median) {
+  const std::vector<double> six = {1, 1, 1, 1, 1, 50};
+  const auto medians = times_by_size_plot("t", {{"a", {{8, six}, {16, six}, {32, {}}}}});
+  EXPECT_NE(medians.find(">seconds, median<"), std::string::npos);
+  EXPECT_EQ(medians.find(">50<"), std::string::npos);
+  const auto maxima = times_by_size_plot("t", {{"a", {{8, six}, {16, {1}}}}});
+  EXPECT_NE(maxima.find(">seconds, maximum"), std::string::npos);
+  EXPECT_NE(maxima.find(">50<"), std::string::npos);
+}
+
 TEST(svg_plot, of_nothing_is_a_plot_still) {
   EXPECT_EQ(bar_plot("none", {}).find("nan"), std::string::npos);
   EXPECT_EQ(line_plot("none", "x", "y", {distribution_of("none", {})}).find("nan"),
@@ -45,6 +55,7 @@ TEST(svg_plot, a_distribution_rises_to_all) {
   for (std::size_t i = 0; i < values.size(); ++i)
     values[i] = static_cast<double>(values.size() - i);
   const auto made = distribution_of("x", values);
+  EXPECT_EQ(made.name, "x (n = 1000)");
   ASSERT_EQ(made.points.size(), 200U);
   EXPECT_EQ(made.points.front(), (std::pair{5.0, 0.5}));
   EXPECT_EQ(made.points.back(), (std::pair{1000.0, 100.0}));
