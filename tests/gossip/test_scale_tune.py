@@ -51,8 +51,25 @@ def test_the_agent_accepts_the_recommendation_and_tune_reads_it_back(tmp_path):
     assert row(stricter, "recommended")[2] > recommended[2]
 
 
+def test_more_false_positives_are_recommended_only_on_request(tmp_path):
+    default = run(["tune", *QUICK, "-loss=0"], tmp_path)
+    assert sum(row(default, "recommended")[3:]) <= sum(row(default, "current")[3:])
+    assert "as with the current settings" in default and "ends the node's sessions" in default
+    assert "cause more of them" not in default
+    asked = run(["tune", *QUICK, "-loss=0", "-false-positives=1"], tmp_path)
+    assert sum(row(asked, "recommended")[3:]) > sum(row(asked, "current")[3:])
+    assert "cause more of them" in asked
+
+
+def test_current_settings_that_no_candidate_beats_are_kept(tmp_path):
+    (tmp_path / "a.hcl").write_text('gossip_lan { probe_interval = "220ms" probe_timeout = "110ms" suspicion_mult = 12 }')
+    output = run(["tune", *QUICK, "-loss=0", "-config=a.hcl", "-rtt=40ms", "-bandwidth=1600"], tmp_path)
+    assert row(output, "recommended")[:2] == ("220ms", 12)
+    assert "Keep the current settings" in output
+
+
 def test_a_wan_pool_gets_a_probe_timeout_above_its_round_trip_time(tmp_path):
-    output = run(["tune", *QUICK, "-pool=wan", "-rtt=700ms", "-loss=0"], tmp_path)
+    output = run(["tune", *QUICK, "-pool=wan", "-rtt=700ms", "-loss=0", "-false-positives=1"], tmp_path)
     assert 'gossip_wan {\n  probe_interval  = "5s"\n  probe_timeout   = "2.5s"' in output
 
 

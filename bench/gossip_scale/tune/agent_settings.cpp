@@ -134,4 +134,8 @@ std::string settings_block(const swim_settings& settings, bool is_wan) {
       settings.retransmit_multiplier);
 }
 
+bool has_same_block(const swim_settings& one, const swim_settings& other) {
+  return settings_block(one, false) == settings_block(other, false);
+}
+
 }  // namespace troupe::gossip_scale

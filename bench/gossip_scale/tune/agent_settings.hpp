@@ -22,5 +22,7 @@ messages::result<agent_settings> read_agent_settings(const std::vector<std::stri
 
 // The gossip_lan or gossip_wan block, in HCL.
 std::string settings_block(const actors::gossip::swim::swim_settings& settings, bool is_wan);
+bool has_same_block(const actors::gossip::swim::swim_settings& one,
+                    const actors::gossip::swim::swim_settings& other);
 
 }  // namespace troupe::gossip_scale

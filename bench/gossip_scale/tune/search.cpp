@@ -37,12 +37,6 @@ double probe_failure_chance(double loss, const swim::swim_settings& settings) {
          std::pow(1 - std::pow(1 - loss, 4), settings.indirect_checks + 1);
 }
 
-// Of a Poisson count, with 95 % confidence (Wilson and Hilferty's approximation).
-double count_upper_bound(std::uint64_t count) {
-  const auto next = static_cast<double>(count + 1);
-  return count == 0 ? 3 : next * std::pow(1 - 1 / (9 * next) + 1.645 / (3 * std::sqrt(next)), 3);
-}
-
 // A paused member looks crashed until its refutation has spread, which takes as long as any update.
 double chance_that_a_pause_fails(const figures& crashes, double spread_s, nanoseconds pause_mean) {
   double sum = 0;
@@ -191,6 +185,12 @@ void settings_search::measure_loss(candidate& one) const {
                   in_seconds(one.settings.probe_interval);
 }
 
+double settings_search::tolerate_no_more_than(const candidate& one) {
+  // An upper bound may be far above the true rate, and would admit worse settings.
+  const double known = one.is_loss_a_bound ? one.from_pauses : one.false_positives();
+  return options_.false_positives_per_day = std::min(options_.false_positives_per_day, known);
+}
+
 bool settings_search::is_tolerated(const candidate& one) const {
   const auto limit = static_cast<double>(options_.bytes_per_second_max);
   return std::isfinite(one.dissemination_s) && (limit == 0 || one.bytes_per_second <= limit) &&
@@ -206,7 +206,8 @@ const candidate* settings_search::choose(std::vector<candidate>& all) const {
                                                one.bytes_per_second < best->bytes_per_second);
     if (!is_better || !is_tolerated(one))
       continue;
-    measure_loss(one);
+    if (!one.from_loss)
+      measure_loss(one);
     if (!is_tolerated(one))
       continue;
     slowest = std::min(slowest, one.dissemination_s * nearly_as_fast);

@@ -47,6 +47,8 @@ class settings_search {
   std::vector<swim::swim_settings> grid() const;
   candidate measure(const swim::swim_settings& settings);
   void measure_loss(candidate& one) const;
+  // Lowers the limit on false positives to those of `one`, and returns the limit.
+  double tolerate_no_more_than(const candidate& one);
   bool is_tolerated(const candidate& one) const;
   // Sorts them by detection time. Null if none is tolerated.
   const candidate* choose(std::vector<candidate>& all) const;

@@ -10,6 +10,7 @@
 #include <unistd.h>
 
 #include "bench/gossip_scale/progress_line.hpp"
+#include "bench/gossip_scale/tune/agent_settings.hpp"
 #include "bench/gossip_scale/tune/exclusion_search.hpp"
 #include "bench/gossip_scale/tune/tune_report.hpp"
 #include "bench/gossip_scale/write_file.hpp"
@@ -29,9 +30,18 @@ void search_settings(const tune_options& options, const std::atomic<bool>& stop,
     show_progress(static_cast<double>(result.all.size()), grid.size(), elapsed.count());
   }
   clear_progress();
-  result.chosen = search.choose(result.all);
   result.current = search.measure(options.current);
   search.measure_loss(result.current);
+  result.tolerated = options.false_positives_per_day;
+  if (options.is_limited_by_current) {
+    result.tolerated = search.tolerate_no_more_than(result.current);
+    // The current settings compete too: nothing in the grid may beat them.
+    std::erase_if(result.all, [&](const candidate& one) {
+      return has_same_block(one.settings, options.current);
+    });
+    result.all.push_back(result.current);
+  }
+  result.chosen = search.choose(result.all);
   if (result.chosen == nullptr)
     return;
   result.current_faults = search.try_faults(options.current);

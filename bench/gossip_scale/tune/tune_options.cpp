@@ -38,7 +38,9 @@ void declare(messages::go_flags& flags, tune_flags& raw, tune_options& made) {
       .add("pause-length", &made.pause_mean, "mean length of a pause, exponentially distributed");
   flags.heading("What you tolerate")
       .add("false-positives", &raw.false_positives,
-           "running members declared failed, a day, in the whole pool")
+           "running members declared failed, a day, in the whole pool; each ends that node's "
+           "sessions")
+      .shown_default("as many as with the current settings, and at most 1")
       .add("bandwidth", &made.bytes_per_second_max,
            "bytes a second that an idle member sends; 0: no limit");
   flags.heading("Discovery")
@@ -121,6 +123,7 @@ messages::result<tune_options> parse_tune_options(const std::vector<std::string>
   made.loss = *loss;
   made.pauses_per_day = *pauses;
   made.false_positives_per_day = *tolerated;
+  made.is_limited_by_current = !flags.given("false-positives");
   made.excluded_percent_max = *excluded;
   made.current = current->detector;
   made.current_exclusion = current->exclusion;

@@ -20,6 +20,7 @@ struct tune_options {
   double pauses_per_day = 0;  // of each member
   std::chrono::nanoseconds pause_mean = std::chrono::seconds{1};
   double false_positives_per_day = 0;      // tolerated, in the whole pool
+  bool is_limited_by_current = false;      // and no more than the current settings cause
   std::uint64_t bytes_per_second_max = 0;  // of each member; 0: no limit
   actors::gossip::swim::swim_settings current;
   bool tunes_exclusion = false;

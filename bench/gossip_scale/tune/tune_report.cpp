@@ -58,6 +58,39 @@ std::string candidate_table(const tune_result& result) {
   return text + candidate_line("current", result.current);
 }
 
+std::string limit_text(const tune_options& options, const tune_result& result) {
+  if (result.tolerated == options.false_positives_per_day)
+    return fmt::format("{}", result.tolerated);
+  return rate_text(result.tolerated) + ", as with the current settings";
+}
+
+std::string samples_text(const tune_options& options) {
+  if (has_samples_for(options.crashes, 50))
+    return fmt::format("times are medians of at least {} crashes", options.crashes);
+  return fmt::format("times are rough: -crashes {} is too few for a median", options.crashes);
+}
+
+// Only the LAN pool decides a node's serfHealth check.
+const char* consequence_text(const tune_options& options) {
+  return options.is_wan
+             ? "Each false positive marks a running server as failed in the WAN pool, until it "
+               "refutes.\n"
+             : "Each false positive ends the node's sessions, and so releases its locks.\n";
+}
+
+std::string advice_text(const tune_options& options, const tune_result& result) {
+  const double chosen = result.chosen->false_positives();
+  const double current = result.current.false_positives();
+  if (has_same_block(result.chosen->settings, options.current))
+    return "Keep the current settings. For faster detection, allow more with -false-positives.\n";
+  if (chosen <= current)
+    return "";
+  return fmt::format(
+      "The recommended settings cause more of them: {} a day instead of {}, as -false-positives "
+      "allows.\n",
+      rate_text(chosen), rate_text(current));
+}
+
 std::string rack_text(const figures& rack) {
   if (rack.undetected > 0 || rack.full_dissemination_s.empty())
     return fmt::format("{} not known to all", rack.undetected);
@@ -111,7 +144,7 @@ std::string plot_against(const tune_options& options, const tune_result& result,
       groups[group].points.emplace_back(x_of(one), one.dissemination_s);
   };
   for (const auto& one : result.all)
-    add(one.false_positives() <= options.false_positives_per_day ? 0 : 1, one);
+    add(one.false_positives() <= result.tolerated ? 0 : 1, one);
   const auto single_out = [&](std::size_t group, const candidate& one) {
     add(group, one);
     groups[group].name += fmt::format(": {}, mult {}", to_go_duration(one.settings.probe_interval),
@@ -129,12 +162,13 @@ std::string plot_against(const tune_options& options, const tune_result& result,
 std::string tune_report(const tune_options& options, const tune_result& result) {
   const auto head = fmt::format(
       "{} members, loss {}, round trip {}; pauses of each member a day: {}, of {} on average\n"
-      "false positives tolerated in the pool, a day: {}\n\n",
+      "false positives tolerated in the pool, a day: {}\n{}\n\n",
       options.members, options.loss, to_go_duration(options.round_trip), options.pauses_per_day,
-      to_go_duration(options.pause_mean), options.false_positives_per_day);
+      to_go_duration(options.pause_mean), limit_text(options, result), samples_text(options));
   if (result.chosen == nullptr)
-    return head + candidate_table(result);
-  return head + candidate_table(result) + "\n" + fault_table(result) + "\n" +
+    return head + candidate_table(result) + "\n" + consequence_text(options);
+  return head + candidate_table(result) + "\n" + consequence_text(options) +
+         advice_text(options, result) + "\n" + fault_table(result) + "\n" +
          settings_block(result.chosen->settings, options.is_wan);
 }
 
@@ -145,7 +179,7 @@ bool write_tune_plots(const tune_options& options, const tune_result& result) {
   return write_file(
              options.plot_folder, "detection_by_false_positives.svg",
              plot_against(options, result, "false positives a day (at the left edge: or fewer)",
-                          false_positives, {{"tolerated", options.false_positives_per_day}})) &&
+                          false_positives, {{"tolerated", result.tolerated}})) &&
          write_file(options.plot_folder, "detection_by_bandwidth.svg",
                     plot_against(options, result, "bytes a second that an idle member sends",
                                  &candidate::bytes_per_second));

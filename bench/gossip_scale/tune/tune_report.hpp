@@ -12,6 +12,7 @@ struct tune_result {
   std::vector<candidate> all;  // by detection time
   candidate current;
   const candidate* chosen = nullptr;  // in `all`; null: none is tolerated
+  double tolerated = 0;               // false positives a day
   fault_outcomes current_faults;
   fault_outcomes chosen_faults;
 };
