@@ -50,7 +50,7 @@ add_custom_command(
 add_custom_target(envoy_subset DEPENDS envoy_subset.pb)
 add_dependencies(gateway_test envoy_subset)
 troupe_test(agent FOLDERS deploy LINK troupe_agent)
-troupe_test(gossip_scale FOLDERS bench/gossip_scale simulation/gossip LINK troupe_gossip_live_parts)
+troupe_test(gossip_scale FOLDERS bench/gossip_scale simulation/gossip LINK troupe_gossip_live_parts troupe_gossip_report)
 
 foreach(folder faults fuzz gossip simulation simulation/requests)
   add_subdirectory(${folder})

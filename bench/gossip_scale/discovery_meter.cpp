@@ -8,6 +8,7 @@ void discovery_figures::add(const discovery_figures& other) {
   exclusion_s.insert(exclusion_s.end(), other.exclusion_s.begin(), other.exclusion_s.end());
   faults += other.faults;
   changes += other.changes;
+  false_failures += other.false_failures;
   healthy_node_s += other.healthy_node_s;
   wrongly_excluded_node_s += other.wrongly_excluded_node_s;
 }
@@ -19,6 +20,7 @@ void discovery_meter::set(std::uint32_t member, bool node_state::*field, bool va
   one.state.*field = value;
   if (!one.state.is_faulty) {
     one.fault_s.reset();
+    found_.false_failures += one.state.is_failed && !before.is_failed;
   } else if (!before.is_faulty) {
     one.fault_s = now_s;
     ++found_.faults;

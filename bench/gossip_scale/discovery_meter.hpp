@@ -11,7 +11,8 @@ namespace troupe::gossip_scale {
 struct discovery_figures {
   std::vector<double> exclusion_s;  // from each fault until its node was out
   std::uint64_t faults = 0;
-  std::uint64_t changes = 0;  // moments at which any node went out
+  std::uint64_t changes = 0;         // moments at which any node went out
+  std::uint64_t false_failures = 0;  // times that the leader took a healthy node for failed
   double healthy_node_s = 0;
   double wrongly_excluded_node_s = 0;
 
@@ -34,6 +35,7 @@ class discovery_meter {
   explicit discovery_meter(std::uint32_t members) : nodes_(members) {}
 
   void set(std::uint32_t member, bool node_state::*field, bool value, double now_s);
+  bool has_seen_all_faults() const { return found_.exclusion_s.size() == found_.faults; }
   discovery_figures finish(double now_s);
 
  private:

@@ -9,6 +9,7 @@
 
 #include "bench/gossip_scale/live/live_command.hpp"
 #include "bench/gossip_scale/paper_command.hpp"
+#include "bench/gossip_scale/report/report_command.hpp"
 #include "bench/gossip_scale/simulate_command.hpp"
 #include "bench/gossip_scale/tune/tune_command.hpp"
 
@@ -28,6 +29,7 @@ bool is_help_flag(const std::string& word) {
 
 using command = int (*)(const std::vector<std::string>&, const std::atomic<bool>&);
 const std::map<std::string, command> commands = {
+    {"report", troupe::gossip_scale::report_command},
     {"tune", troupe::gossip_scale::tune_command},
     {"simulate", troupe::gossip_scale::simulate_command},
     {"paper", troupe::gossip_scale::paper_command},
@@ -48,13 +50,15 @@ int main(int argc, char** argv) {
     return wants_help ? 0 : status;
   }
   const auto name = std::filesystem::path(argv[0]).filename();
-  std::fprintf(wants_help ? stdout : stderr,
-               "usage: %s tune|simulate|paper|live [options]\n"
-               "  tune      find gossip_lan or gossip_wan settings for a pool\n"
-               "  simulate  run one scenario in virtual time\n"
-               "  paper     repeat the Lifeguard paper's experiments\n"
-               "  live      run real members over UDP and TCP (only with bench/gossip_scale/run)\n"
-               "Run %s COMMAND -help for the options.\n",
-               name.c_str(), name.c_str());
+  std::fprintf(
+      wants_help ? stdout : stderr,
+      "usage: %s report|tune|simulate|paper|live [options]\n"
+      "  report    compare Consul, SWIM, Lifeguard and troupe for a pool, as an HTML page\n"
+      "  tune      find gossip_lan or gossip_wan settings for a pool\n"
+      "  simulate  run one scenario in virtual time\n"
+      "  paper     repeat the Lifeguard paper's experiments\n"
+      "  live      run real members over UDP and TCP (only with bench/gossip_scale/run)\n"
+      "Run %s COMMAND -help for the options.\n",
+      name.c_str(), name.c_str());
   return wants_help ? 0 : 2;
 }

@@ -24,6 +24,11 @@ void show_progress(double done, std::size_t all, double seconds) {
   std::fflush(stderr);
 }
 
+void show_runs_done(double done, std::size_t all) {
+  if (isatty(STDERR_FILENO) != 0)
+    fmt::print(stderr, "\r{:.1f} of {} runs", done, all);
+}
+
 void clear_progress() {
   if (isatty(STDERR_FILENO) != 0)
     fmt::print(stderr, "\r{:60}\r", "");

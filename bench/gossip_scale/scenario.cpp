@@ -67,6 +67,8 @@ class experiment {
       run_anomalies(stop);
     else if (plan_.ends_when_detected)
       advance_until_detected(stop);
+    else if (plan_.ends_when_out)
+      advance_until_out(stop);
     else
       advance(plan_.quiesce + plan_.duration, stop);
     conclude();
@@ -298,6 +300,12 @@ class experiment {
     const auto is_known = [&](const told& one) { return one.healthy >= plan_.members - failed; };
     while (world_.elapsed() < plan_.quiesce + plan_.duration && !stop &&
            std::ranges::count_if(told_, is_known) < failed)
+      advance(world_.elapsed() + plan_.settings.probe_interval, stop);
+  }
+
+  void advance_until_out(const std::atomic<bool>& stop) {
+    while (world_.elapsed() < plan_.quiesce + plan_.duration && !stop &&
+           !discovery_.has_seen_all_faults())
       advance(world_.elapsed() + plan_.settings.probe_interval, stop);
   }
 

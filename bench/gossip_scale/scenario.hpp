@@ -34,6 +34,7 @@ struct scenario {
   nanoseconds quiesce = std::chrono::seconds{15};    // before anything is done
   nanoseconds duration = std::chrono::seconds{120};  // from then on
   bool ends_when_detected = false;  // once every crash and rack member is known to all
+  bool ends_when_out = false;       // once every faulty member has left discovery
   anomaly_plan anomalies;
   std::uint32_t crashes = 0;  // all at once
   std::uint32_t leaves = 0;

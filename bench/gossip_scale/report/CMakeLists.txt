@@ -1,0 +1,2 @@
+troupe_library(troupe_gossip_report)
+target_link_libraries(troupe_gossip_report PUBLIC troupe_gossip_sim)
