@@ -77,7 +77,7 @@ def test_paper_keeps_its_runs_when_interrupted(tmp_path):
         finally:
             process.send_signal(signal.SIGINT)
     output = run([*arguments, "-report"], tmp_path)
-    kept = len(results.read_text().splitlines()) - 1  # after the header
+    kept = results.read_text().count(" whole\n")
     assert f"Partial: {kept} of 2040 runs are complete" in output
     assert "78.47" not in output, "an unfinished experiment is compared with the paper"
 
