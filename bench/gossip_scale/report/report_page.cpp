@@ -166,8 +166,8 @@ std::string false_failure_section(const comparison_plan& plan, const detector_li
          html::element(
              "p",
              "A count of 0 does not mean never: it only bounds the rate. The bounds assume "
-             "independent failures. Accusations come in bursts, so small differences are chance. "
-             "For rates too low to count, gossip_scale tune extrapolates.") +
+             "independent failures. Accusations come in bursts, so a difference of a few dozen is "
+             "chance. For rates too low to count, gossip_scale tune extrapolates.") +
          html::element("h3", "From packet loss alone") +
          html::element("p", runs_text(plan.loss_only) + ", all healthy.") +
          false_failure_table(plan.loss_only, detectors, &compared_detector::loss_only) +
@@ -201,16 +201,20 @@ std::string summary_table(const comparison_plan& plan, const detector_list& dete
   const auto in_pool = [](const char* what, const repeated_scenario& of) {
     return fmt::format("{}\npool of {}", what, grouped(of.what.members));
   };
-  std::vector<html::row> rows{
-      {"Detector", "Dead host leaves discovery\n" + crash_samples(detectors),
-       in_pool("False failures from loss", plan.loss_only),
-       in_pool("False failures with slow members", plan.slow_members),
-       "False accusations\nin the same runs", "Bytes per second\nper idle member"}};
+  std::vector<html::row> rows{{"Detector",
+                               "Dead host leaves discovery\n" + crash_samples(detectors),
+                               in_pool("False failures from loss", plan.loss_only),
+                               in_pool("False failures with slow members", plan.slow_members),
+                               "False accusations\nwith slow members",
+                               "Healthy hosts out of discovery\nhost-seconds, in both",
+                               "Bytes per second\nper idle member"}};
   for (const auto& each : detectors)
     rows.push_back({each.name, removal_time(plan, each, 50),
                     false_failures_text(plan.loss_only, each, each.loss_only),
                     false_failures_text(plan.slow_members, each, each.slow_members),
                     grouped(static_cast<double>(each.slow_members.false_positives)),
+                    rounded(each.loss_only.discovery.wrongly_excluded_node_s +
+                            each.slow_members.discovery.wrongly_excluded_node_s),
                     grouped(each.idle.total())});
   return html::table(rows);
 }
@@ -219,21 +223,26 @@ std::string model_section(const comparison_plan& plan) {
   const auto& network = plan.crashes.what.network;
   const std::chrono::duration<double, std::milli> round_trip =
       2 * (network.latency_min + network.latency_tail);
+  const auto* detectors =
+      "Every row runs troupe's failure detector in virtual time. Consul has memberlist's LAN "
+      "defaults, without troupe's extensions; no Consul code runs. SWIM and Lifeguard have the "
+      "Lifeguard paper's settings, whose suspicion timeout is a quarter longer.";
+  const auto* settings =
+      "troupe has its gossip_lan defaults. Exclusion is exclude_unresponsive_nodes, with its "
+      "default timing.";
+  const auto packets = fmt::format(
+      "Packets are lost independently, never in bursts. A round trip takes {:.2g} ms on average. "
+      "Bandwidth is unlimited.",
+      round_trip.count());
+  const auto* leader =
+      "A host leaves discovery when the leader takes it for failed or excludes it. The leader is "
+      "never faulty. Raft commits, DNS caches and the limit on exclusions per service are not "
+      "simulated.";
+  const auto* pauses =
+      "Healthy hosts never pause. A real host that pauses for as long as detection takes looks "
+      "dead, so a faster detector also reacts to shorter pauses.";
   return html::element("h2", "What the simulation assumes") +
-         html::list(
-             {"Every row runs troupe's failure detector in virtual time. Consul has memberlist's "
-              "LAN defaults, without troupe's extensions; no Consul code runs. SWIM and Lifeguard "
-              "have the Lifeguard paper's settings, whose suspicion timeout is a quarter longer.",
-              "troupe has its gossip_lan defaults. Exclusion is exclude_unresponsive_nodes, with "
-              "its default timing.",
-              fmt::format("Packets are lost independently, never in bursts. A round trip takes "
-                          "{:.2g} ms on average. Bandwidth and CPU are unlimited.",
-                          round_trip.count()),
-              "A host leaves discovery when the leader takes it for failed or excludes it. The "
-              "leader never fails. Raft commits, DNS caches and the limit on exclusions per "
-              "service are not simulated.",
-              "Healthy hosts never pause. A real host that pauses for as long as detection takes "
-              "looks dead, so a faster detector also reacts to shorter pauses."});
+         html::list({detectors, settings, packets, leader, pauses});
 }
 
 }  // namespace
