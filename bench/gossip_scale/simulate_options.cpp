@@ -136,17 +136,12 @@ result<std::vector<std::uint32_t>> sizes_of(std::string_view text) {
   }
 }
 
-result<void> fill_scenario(const raw_options& raw, simulate_options& made) {
-  auto& what = made.what;
-  auto sizes = sizes_of(raw.members);
-  if (!sizes)
-    return sizes.error();
-  made.sizes = std::move(*sizes);
-  const std::uint64_t fewest = std::ranges::min(made.sizes);
+result<void> check_faults(const raw_options& raw, const scenario& what, std::uint64_t fewest) {
   std::uint64_t struck = 0;
   for (const auto part : {raw.crashes, raw.leaves, raw.anomalies, raw.lossy, raw.flip_flop,
                           raw.slow, raw.rack, raw.flapping}) {
-    if (part >= fewest || (struck += part) >= fewest)
+    struck += std::min(part, fewest);  // cannot overflow
+    if (struck >= fewest)
       return failure{errc::bad_request,
                      "the faults must leave at least one healthy member; raise -members"};
   }
@@ -169,6 +164,17 @@ result<void> fill_scenario(const raw_options& raw, simulate_options& made) {
       return failure{errc::bad_request, "durations must be from 0s to one year"};
   if (raw.anomalies > 0 && raw.anomaly_length + raw.anomaly_interval <= nanoseconds{0})
     return failure{errc::bad_request, "-anomaly-length must be greater than 0s"};
+  return {};
+}
+
+result<void> fill_scenario(const raw_options& raw, simulate_options& made) {
+  auto& what = made.what;
+  auto sizes = sizes_of(raw.members);
+  if (!sizes)
+    return sizes.error();
+  made.sizes = std::move(*sizes);
+  if (const auto valid = check_faults(raw, what, std::ranges::min(made.sizes)); !valid)
+    return valid.error();
   const auto loss = number_of("loss", raw.loss, 0, 1);
   if (!loss)
     return loss.error();

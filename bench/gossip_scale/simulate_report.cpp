@@ -272,6 +272,7 @@ bool plot_one(const std::string& folder, const pool_report& pool, const std::str
   const auto& report = pool.runs;
   const auto& sum = pool.sum;
   std::vector<bar> false_positives;
+  false_positives.reserve(report.done.size());
   for (const auto& each : report.done)
     false_positives.push_back(
         {fmt::format("seed {}", each.seed), static_cast<double>(each.false_positives)});

@@ -148,6 +148,18 @@ std::string threshold_lines(const field& of, const std::vector<threshold>& thres
   return body;
 }
 
+std::string scatter(const field& drawn, const std::string& x_name, const std::string& y_name,
+                    const std::vector<curve>& groups) {
+  std::string body = legend(groups) + axes(drawn, x_name, y_name);
+  for (std::size_t i = 0; i < groups.size(); ++i) {
+    for (const auto& [x, y] : groups[i].points)
+      body +=
+          fmt::format("<circle cx=\"{:.1f}\" cy=\"{:.1f}\" r=\"{}\" fill=\"{}\"/>\n", drawn.x_at(x),
+                      drawn.y_at(y), i < 2 ? 3 : 6, colors[i % std::size(colors)]);
+  }
+  return body;
+}
+
 }  // namespace
 
 std::string escaped(const std::string& text) {
@@ -225,17 +237,17 @@ std::string times_by_size_plot(const std::string& title, const std::vector<times
 }
 
 std::string scatter_plot(const std::string& title, const std::string& x_name,
-                         const std::string& y_name, const std::vector<curve>& groups, axis x_axis,
-                         const std::vector<threshold>& thresholds) {
-  const auto drawn = field_for(groups, x_axis);
-  std::string body = legend(groups) + axes(drawn, x_name, y_name);
-  for (std::size_t i = 0; i < groups.size(); ++i) {
-    for (const auto& [x, y] : groups[i].points)
-      body +=
-          fmt::format("<circle cx=\"{:.1f}\" cy=\"{:.1f}\" r=\"{}\" fill=\"{}\"/>\n", drawn.x_at(x),
-                      drawn.y_at(y), i < 2 ? 3 : 6, colors[i % std::size(colors)]);
-  }
-  return framed(title, field::bottom + 50, body + threshold_lines(drawn, thresholds));
+                         const std::string& y_name, const std::vector<curve>& groups, axis x_axis) {
+  return framed(title, field::bottom + 50,
+                scatter(field_for(groups, x_axis), x_name, y_name, groups));
+}
+
+std::string logarithmic_scatter_plot(const std::string& title, const std::string& x_name,
+                                     const std::string& y_name, const std::vector<curve>& groups,
+                                     const std::vector<threshold>& thresholds) {
+  const auto drawn = field_for(groups, axis::logarithmic);
+  return framed(title, field::bottom + 50,
+                scatter(drawn, x_name, y_name, groups) + threshold_lines(drawn, thresholds));
 }
 
 curve distribution_of(const std::string& name, std::vector<double> values) {

@@ -54,8 +54,10 @@ struct threshold {
 
 // The same field with a dot for each point. Groups from the third on have larger dots.
 std::string scatter_plot(const std::string& title, const std::string& x_name,
-                         const std::string& y_name, const std::vector<curve>& groups, axis x_axis,
-                         const std::vector<threshold>& thresholds = {});
+                         const std::string& y_name, const std::vector<curve>& groups, axis x_axis);
+std::string logarithmic_scatter_plot(const std::string& title, const std::string& x_name,
+                                     const std::string& y_name, const std::vector<curve>& groups,
+                                     const std::vector<threshold>& thresholds);
 
 // The share, in percent, of values up to each of them; at most 200 points. The name gets their
 // number.

@@ -153,8 +153,8 @@ std::string plot_against(const tune_options& options, const tune_result& result,
   if (result.chosen != nullptr)
     single_out(2, *result.chosen);
   single_out(3, result.current);
-  return scatter_plot(fmt::format("Detection time of {} members", options.members), x_name,
-                      "seconds until all know of a crash", groups, axis::logarithmic, thresholds);
+  return logarithmic_scatter_plot(fmt::format("Detection time of {} members", options.members),
+                                  x_name, "seconds until all know of a crash", groups, thresholds);
 }
 
 }  // namespace

@@ -1,6 +1,7 @@
 #include "bench/gossip_scale/statistics.hpp"
 
 #include <cmath>
+#include <numbers>
 #include <random>
 #include <vector>
 
@@ -87,7 +88,7 @@ TEST(statistics, bounds_of_a_median_hold_it_in_95_percent_of_samples) {
     for (auto& each : values)
       each = draw(random);
     const auto sure = bounds_of_percentile(values, 50);
-    held += sure.low <= std::log(2) && std::log(2) <= sure.high;
+    held += sure.low <= std::numbers::ln2 && std::numbers::ln2 <= sure.high;
   }
   EXPECT_NEAR(held, 0.955 * samples, 0.025 * samples);
 }
