@@ -2,7 +2,7 @@
 # sanitized tests need no more. The gateway adds the DNS protocol to it.
 set(raft_core
   "/raft_peer/(raft_(core[a-z_]*|invariants|options)|cached_log|configuration_history|follower_progress|timeline_lines)\\.cpp$")
-set(gossip_core "/gossip_member/(serf/[a-z_]+|gossip_pool[a-z_]*|pool_directory)\\.cpp$")
+set(gossip_core "/gossip_member/(serf/[a-z_]+|exclusion/offer|gossip_pool[a-z_]*|pool_directory)\\.cpp$")
 set(dns_io "/(dns_actor[a-z_]*|dns_server|list_findings|recursion|stale_fallback|tcp_connection|tcp_door|udp_door)\\.cpp$")
 file(GLOB_RECURSE protocols CONFIGURE_DEPENDS *.cpp ${CMAKE_SOURCE_DIR}/gateway/dns/*.cpp)
 list(FILTER protocols INCLUDE REGEX "${raft_core}|${gossip_core}|/rpc/consul/wire/|/cluster_view/history/|/rpc/results/cache_budget|/gateway/dns/")

@@ -118,15 +118,14 @@ gossip_member::behavior_type gossip_member::make_behavior() {
       [this, subscribe](const m::SubscribeToQueries&) { subscribe(query_subscribers_); },
       [this](const router_actor& router) { router_ = router; },
       [this](const m::ExclusionSettings& wanted) {
-        if (pool_->observer() && !wanted.enabled())
-          publish_observed(*node_.metrics, 0);
-        if (const auto set = pool_->set_exclusion(m::timing_in(wanted), now()); !set)
-          log::error("agent: failed to apply exclude_unresponsive_nodes: {}", set.error().detail);
+        pool_->set_exclusion(m::options_in(wanted), now());
         carry_out();
       },
-      [this](const m::AnnounceStop&) {
+      [this](const m::AnnounceStop&) -> caf::result<m::Done> {
+        auto promise = stop_notice_ = make_response_promise<m::Done>();
         pool_->announce_stop();
-        return m::Done();
+        carry_out();
+        return promise;
       },
   };
 }
@@ -144,6 +143,7 @@ void gossip_member::on_exit() {
   queries_.clear();
   keyrings_.clear();
   leaves_.clear();
+  stop_notice_ = {};
 }
 
 // -- asked ---------------------------------------------------------------------------------
@@ -297,8 +297,11 @@ void gossip_member::on_tick() {
   metrics_.health_score.set(static_cast<double>(pool_->swim().health_score()));
   metrics_.update(*pool_, began);
   check_reachability();
-  if (const auto& observer = pool_->observer())
-    publish_observed(*node_.metrics, observer->armed_subjects());
+  if (const auto& observer = pool_->observer(); observer || was_observer_) {
+    publish_observed(*node_.metrics, observer ? observer->armed_subjects() : 0);
+    if (std::exchange(was_observer_, observer.has_value()) != was_observer_)
+      log::info("agent: exclude_unresponsive_nodes is {}", observer ? "on" : "off");
+  }
   if (now() >= snapshot_due_)
     flush_snapshot();
   if (now() >= leave_due_) {
@@ -326,6 +329,9 @@ void gossip_member::carry_out() {
     write_files();
     log_warnings();
   } while (send_datagrams());
+  if (const auto& observer = pool_->observer();
+      stop_notice_.pending() && (!observer || observer->has_opted_out()))
+    stop_notice_.deliver(m::Done());
   arm();
 }
 

@@ -126,7 +126,9 @@ class gossip_member : public io_actor<gossip_member_actor> {
   gossip::gossip_metrics metrics_;
   gossip::reachability reachability_;
   gossip::endpoint last_tcp_ping_;
-  router_actor router_;  // set on an observer
+  router_actor router_;  // for an observer's reports
+  bool was_observer_ = false;
+  done_promise stop_notice_;
 
   std::map<gossip::exchange_number, joined_handler> joins_;
   std::map<gossip::serf::query_ticket, running_query> queries_;

@@ -19,7 +19,12 @@ void gossip_member::send_report() {
   request(router_, caf::infinite, std::move(report))
       .then([](const m::Done&) {},
             [this](const caf::error& why) {
-              log_once_in_a_while("failed to report unresponsive nodes: " + text_of(why));
+              const auto* advice =
+                  from_caf(why).code != m::errc::forbidden
+                      ? ""
+                      : ". Give this agent a token with node:write on its own node, or a hung host "
+                        "stays in discovery until gossip fails it";
+              log_once_in_a_while("failed to report unresponsive nodes: " + text_of(why) + advice);
             });
 }
 

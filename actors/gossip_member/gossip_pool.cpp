@@ -129,8 +129,8 @@ gossip_pool::gossip_pool(pool_settings settings, keyring* ring, serf::recovered_
   const auto empty_room = wire::piggyback_room(frames, ring, 0);
   swim_.set_packet_overhead(frames.packet_bytes_max - empty_room - swim::compound_header_bytes);
   swim_.set_ack_payload_bytes(serf_.ack_payload().size());
-  if (settings_.exclusion)
-    observer_.emplace(*settings_.exclusion, exclusion::position_of(name()), now);
+  if (settings_.serf.tags.contains(exclusion::observer_tag))
+    observer_.emplace(settings_.exclusion.timing, exclusion::position_of(name()), now);
 }
 
 void gossip_pool::warn(std::string text) {
@@ -168,7 +168,7 @@ void gossip_pool::take_output(pool_output& into, swim::time_point now) {
   // nothing and only packets and events come from them.
   do
     carry_swim(now);
-  while (carry_serf(now));
+  while (carry_serf(now) || follow_servers(now));
   carry_observer(now);
   const auto queued = serf_.stats();
   swim_.set_user_messages_waiting(queued.intent_queue + queued.query_queue + queued.event_queue > 0,

@@ -49,7 +49,7 @@ struct pool_settings {
   std::shared_ptr<pool_directory> directory;  // null: one of its own
   // Where members may advertise themselves, and alive messages may come from.
   messages::allowed_networks allowed_cidrs{};
-  std::optional<messages::exclusion_timing> exclusion{};  // unset: it is no observer
+  messages::exclusion_options exclusion{};
 };
 
 // errc::bad_request and one line for people.
@@ -152,9 +152,7 @@ class gossip_pool {
   const serf::serf_core& serf() const { return serf_; }
   void tick(swim::time_point now);
   void announce_stop();
-  // Unset: this node neither observes nor is observed.
-  messages::result<void> set_exclusion(std::optional<messages::exclusion_timing> timing,
-                                       swim::time_point now);
+  void set_exclusion(const messages::exclusion_options& options, swim::time_point now);
 
   // -- output -----------------------------------------------------------------
 
@@ -226,8 +224,11 @@ class gossip_pool {
 
   void take_probe(wire::observer_probe probe, const endpoint& from, swim::time_point now);
   void send_probe(const wire::observer_probe& probe, const endpoint& to);
+  void apply_exclusion(swim::time_point now);
+  bool update_offer();
+  bool follow_servers(swim::time_point now);
   void place_on_ring(const serf::member& member);
-  void choose_subjects(exclusion::observer_core& observer, swim::time_point now);
+  void choose_neighbors(exclusion::observer_core& observer, swim::time_point now);
   void carry_observer(swim::time_point now);
 
   // -- gossip_pool.cpp: the cores to bytes --------------------------------------------
@@ -255,7 +256,8 @@ class gossip_pool {
   wire::packet_writer writer_;
   packet_fill fill_;
   std::optional<exclusion::observer_core> observer_;
-  std::map<exclusion::ring_position, endpoint> observer_ring_;
+  std::map<exclusion::ring_position, exclusion::neighbor> observer_ring_;
+  std::optional<messages::exclusion_timing> exclusion_offer_;  // of the servers
 
   std::vector<swim::update> waiting_alive_;
   std::vector<std::variant<swim::update, std::string>> waiting_rest_;

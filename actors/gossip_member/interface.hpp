@@ -48,7 +48,7 @@ using gossip_member_actor = caf::typed_actor<
     // From now on the sender is sent MemberEvent, UserEvent or PoolQuestion.
     caf::reacts_to<m::SubscribeToMembers>, caf::reacts_to<m::SubscribeToUserEvents>,
     caf::reacts_to<m::SubscribeToQueries>,
-    // exclude_unresponsive_nodes: where reports go, a reload, and the notice of a planned stop.
+    // exclude_unresponsive_nodes: where reports go, a change, and the notice of a planned stop.
     caf::reacts_to<router_actor>, caf::reacts_to<m::ExclusionSettings>,
     caf::replies_to<m::AnnounceStop>::with<m::Done>>;
 

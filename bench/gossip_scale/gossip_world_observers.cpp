@@ -48,14 +48,12 @@ void gossip_world::run_observer(member_number number) {
   }
   member.has_view_changed = member.has_view_changed || !output_.events.empty();
   if (now_ >= observer.next_deadline() && std::exchange(member.has_view_changed, false)) {
-    std::vector<exclusion::subject> subjects;
-    exclusion::for_each_subject(ring_, observer.position(), [&](const auto& entry) {
-      const bool is_known = is_in_view(number, entry.second);
-      if (is_known)
-        subjects.push_back({entry.first, {.member = entry.second}});
-      return is_known;
-    });
-    observer.set_subjects(subjects, now_);
+    const auto describe = [&](const auto& entry) -> std::optional<exclusion::neighbor> {
+      if (!is_in_view(number, entry.second))
+        return std::nullopt;
+      return exclusion::neighbor{entry.first, {.member = entry.second}};
+    };
+    observer.set_neighbors(exclusion::neighborhood_of(ring_, observer.position(), describe), now_);
   }
   for (const auto& probe : observer.take_probes(now_))
     send_probe(number, probe.to.member, probe.message);
@@ -86,10 +84,10 @@ void gossip_world::deliver_probe(std::uint32_t slot, const observer_probe& probe
   ++traffic_.packets_delivered;
   ++traffic_.messages_delivered;
   free_flights_.push_back(slot);
-  if (const auto response = members_[receiver.value].observer->on_probe(probe, now_))
+  if (const auto response =
+          members_[receiver.value].observer->on_probe(probe, {.member = sender}, now_))
     send_probe(receiver, sender, *response);
-  else
-    carry_out(receiver);
+  carry_out(receiver);
 }
 
 void gossip_world::send_report(member_number from, exclusion::observer_report report) {

@@ -39,6 +39,7 @@ class Setup:
     raft_multiplier: int = 1
     consul_raft_multiplier: int = 0  # 0: the same. A step is 1 s in Consul, and 100 ms in troupe
     state_check_interval: str = ""  # Consul lacks this setting
+    excludes_nodes: bool = True  # troupe's default. Consul lacks the setting
     instances: int = 0  # of the service "api", in multiples of --size
     listed_keys: int = 0  # under "list/", likewise
     services: int = 0  # of three instances each, likewise
@@ -74,6 +75,8 @@ class Cluster:
             self.settings["acl"] = {"enabled": True, "default_policy": "deny", "tokens": tokens}
         if setup.state_check_interval:
             self.settings |= {"state_check_interval": setup.state_check_interval, "telemetry": METRICS}
+        if not setup.excludes_nodes:
+            self.settings["exclude_unresponsive_nodes"] = False
         self.servers = self.start_servers(stack)
         self.fill(self.leader())
         seeds = [each.address("serf_lan") for each in self.servers]

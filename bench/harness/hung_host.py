@@ -1,6 +1,6 @@
 """Measures how long a hung host stays in DNS, with real agents on loopback: three servers, and clients that each have an instance.
 
-troupe runs with and without exclude_unresponsive_nodes. The clusters run side by side and take turns.
+troupe runs with its defaults, and with exclude_unresponsive_nodes off. The clusters run side by side and take turns.
 """
 
 import argparse
@@ -22,6 +22,7 @@ from .agents import HOST, Agent, benchmark, cpu_seconds, require, scratch_folder
 SERVERS = 3
 QUERY = struct.pack("!6H", 1, 0, 1, 0, 0, 0) + b"\3web\7service\6consul\0" + struct.pack("!2H", 1, 1)
 POLL_SECONDS = 0.01
+MEDIAN_SAMPLES = 6  # as in gossip_scale/statistics.hpp
 
 
 class Pool:
@@ -67,11 +68,17 @@ class Pool:
         return statistics.mean(cpu_seconds(each.process) for each in self.clients.values())
 
 
-def simulated_median(options: argparse.Namespace, stack: contextlib.ExitStack) -> float:
+def simulated_median(options: argparse.Namespace, stack: contextlib.ExitStack, flag: str, column: str) -> float:
     file = scratch_folder(stack) / "runs.json"
-    flags = [f"-members={options.agents}", "-exclusion", "-crashes=1", "-duration=10s", "-runs=50", f"-json={file}"]
+    flags = [f"-members={options.agents}", flag, "-crashes=1", "-duration=30s", "-runs=100", f"-json={file}"]
     subprocess.run([options.simulator, "simulate", *flags], check=True, stdout=subprocess.DEVNULL)
-    return statistics.median(float(run["exclusion_median_s"]) for run in json.loads(file.read_text()))
+    return statistics.median(float(run[column]) for run in json.loads(file.read_text()))
+
+
+def median_text(seconds: list[float]) -> str:
+    if len(seconds) < MEDIAN_SAMPLES:
+        return f"{max(seconds):.2f} s*"
+    return f"{statistics.median(seconds):.2f} s"
 
 
 def parse_options() -> argparse.Namespace:
@@ -94,22 +101,30 @@ def parse_options() -> argparse.Namespace:
 def main() -> None:
     options = parse_options()
     with benchmark() as stack:
-        simulated = simulated_median(options, stack)
-        pools = [Pool("troupe with exclusion", options.troupe, options.agents, stack, exclude_unresponsive_nodes=True)]
-        pools += [Pool(provenance.name_of(each), each, options.agents, stack) for each in (options.troupe, options.consul) if each]
+        ours = provenance.name_of(options.troupe)
+        pools = [
+            Pool(f"{ours}, by default", options.troupe, options.agents, stack),
+            Pool(f"{ours}, exclusion off", options.troupe, options.agents, stack, exclude_unresponsive_nodes=False),
+        ]
+        models = [("-exclusion", "exclusion_median_s"), ("-settings=lan", "full_dissemination_median_s")]
+        if options.consul:
+            pools.append(Pool(provenance.name_of(options.consul), options.consul, options.agents, stack))
+            models.append(("-settings=consul", "full_dissemination_median_s"))
+        simulated = [simulated_median(options, stack, *model) for model in models]
         began, cpu_before = time.monotonic(), [pool.client_cpu_seconds() for pool in pools]
         for turn in range(options.pauses):
             for pool in pools:
                 pool.hang(turn)
-        print(f"| {options.agents} agents, {options.pauses} faults | Out of DNS, median | Range | Back, median | CPU per client |")
-        print("|---|---|---|---|---|")
-        for pool, before in zip(pools, cpu_before, strict=True):
+        print(
+            f"| {options.agents} agents, {options.pauses} faults | Out of DNS, median | Range | Simulated | Back, median | CPU per client |"
+        )
+        print("|---|---|---|---|---|---|")
+        for pool, before, predicted in zip(pools, cpu_before, simulated, strict=True):
             cpu = (pool.client_cpu_seconds() - before) / (time.monotonic() - began)
-            out = f"{statistics.median(pool.out):.2f} s | {min(pool.out):.2f} to {max(pool.out):.2f} s"
-            print(f"| {pool.name} | {out} | {statistics.median(pool.back):.2f} s | {100 * cpu:.2f} % |")
-        median = statistics.median(pools[0].out)
-        print(f"\nWith exclusion: {median / statistics.median(pools[-1].out):.2f} times the median of {pools[-1].name},", end=" ")
-        print(f"and {median / simulated:.2f} times the simulated {simulated:.2f} s.")
+            out = f"{median_text(pool.out)} | {min(pool.out):.2f} to {max(pool.out):.2f} s | {predicted:.2f} s"
+            print(f"| {pool.name} | {out} | {median_text(pool.back)} | {100 * cpu:.3f} % |")
+        if options.pauses < MEDIAN_SAMPLES:
+            print(f"\n* the maximum, because a median needs {MEDIAN_SAMPLES} samples; raise -pauses")
 
 
 if __name__ == "__main__":

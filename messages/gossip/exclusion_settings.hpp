@@ -1,4 +1,4 @@
-// The timing in an ExclusionSettings message.
+// exclusion_options as a message.
 #pragma once
 
 #include <optional>
@@ -8,12 +8,23 @@
 
 namespace troupe::messages {
 
-// Unset: the setting is off.
-inline std::optional<exclusion_timing> timing_in(const ExclusionSettings& settings) {
-  if (!settings.enabled())
-    return std::nullopt;
-  return exclusion_timing{std::chrono::nanoseconds(settings.probe_interval_ns()),
-                          std::chrono::nanoseconds(settings.timeout_ns())};
+inline exclusion_options options_in(const ExclusionSettings& settings) {
+  return {{std::chrono::nanoseconds(settings.probe_interval_ns()),
+           std::chrono::nanoseconds(settings.timeout_ns())},
+          settings.has_enabled() ? std::optional(settings.enabled()) : std::nullopt,
+          settings.has_own_timing(),
+          settings.is_default()};
+}
+
+inline ExclusionSettings to_settings(const exclusion_options& options) {
+  ExclusionSettings settings;
+  if (options.enabled)
+    settings.set_enabled(*options.enabled);
+  settings.set_probe_interval_ns(options.timing.probe_interval.count());
+  settings.set_timeout_ns(options.timing.timeout.count());
+  settings.set_has_own_timing(options.has_own_timing);
+  settings.set_is_default(options.is_default);
+  return settings;
 }
 
 }  // namespace troupe::messages

@@ -2,6 +2,7 @@
 #pragma once
 
 #include <chrono>
+#include <optional>
 
 #include "messages/result.hpp"
 
@@ -12,7 +13,20 @@ struct exclusion_timing {
   // From the first probe without a response, so a shorter pause never counts.
   std::chrono::nanoseconds timeout = std::chrono::milliseconds{750};
 
+  // Observers report this early. The leader waits for the rest, in case they withdraw.
+  std::chrono::nanoseconds report_delay() const { return timeout - probe_interval; }
+
   bool operator==(const exclusion_timing&) const = default;
+};
+
+// That of 0.14.0. A datacenter that begins at it has exclusion on by default.
+inline constexpr unsigned default_exclusion_feature_level = 10;
+
+struct exclusion_options {
+  exclusion_timing timing = {};
+  std::optional<bool> enabled = false;  // the setting; unset: on if a server offers it
+  bool has_own_timing = true;           // else that of the servers' offer
+  bool is_default = false;              // on a server: its state has it on by default
 };
 
 inline result<void> check_exclusion_timing(const exclusion_timing& timing) {

@@ -11,4 +11,9 @@ std::uint64_t read_autopilot(const read_transaction& txn, messages::AutopilotCon
   return largest_index(txn, {index_names::autopilot});
 }
 
+bool excludes_nodes_by_default(const read_transaction& txn) {
+  const auto current = txn.get<autopilot_table>("current");
+  return current && current->excludes_nodes();
+}
+
 }  // namespace troupe::storage

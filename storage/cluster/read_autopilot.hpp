@@ -11,4 +11,7 @@ namespace troupe::storage {
 // The index at which it was last written.
 std::uint64_t read_autopilot(const read_transaction& txn, messages::AutopilotConfigurations& out);
 
+// The datacenter's default for exclude_unresponsive_nodes.
+bool excludes_nodes_by_default(const read_transaction& txn);
+
 }  // namespace troupe::storage

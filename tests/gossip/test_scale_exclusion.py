@@ -45,5 +45,7 @@ def test_tune_names_what_it_cannot_do(flags, status, cause, tmp_path):
 
 def test_live_measures_whole_agents(tmp_path):
     output = run(["live", "-agents=5", "-pauses=1"], tmp_path)
-    assert len(re.findall(r"^\| troupe .* \| \d+\.\d\d s \|", output, re.M)) == 2
-    assert "times the simulated 1." in output
+    rows = re.findall(r"^\| troupe .*, (.*?) \| \d+\.\d\d s\* \| .* to .*? \| (\d+)\.\d\d s \|", output, re.M)
+    assert [name for name, _ in rows] == ["by default", "exclusion off"]
+    assert int(rows[0][1]) == 0 < int(rows[1][1]), "the simulated seconds"
+    assert "a median needs 6 samples" in output

@@ -6,6 +6,7 @@ import itertools
 import time
 
 from faults import namespaces
+from lifecycle.exclusions import Outages
 from lifecycle.hosts import Host
 from lifecycle.traffic import NO_RESPONSE, Traffic
 from lifecycle.verdict import Outcome
@@ -26,11 +27,13 @@ class Life:
         self.addresses = (f"10.88.0.{number}" for number in itertools.count(1))
         self.hosts, self.isolated = [], ()
         self.event_time = time.monotonic()
+        self.outages = Outages()
 
     def run(self, events):
         try:
             with contextlib.suppress(Ended):
                 events(self)
+            self.outcome.faults += self.outages.false_verdicts(self.hosts)
         finally:
             end_processes(*(host.process for host in self.hosts))
             for host in self.running():
@@ -74,6 +77,7 @@ class Life:
             self.traffic.start(host)
 
     def power_off(self, *hosts):
+        self.outages.begin(*hosts)
         for host in hosts:
             host.cut_power()
         for host in hosts:
@@ -87,6 +91,7 @@ class Life:
 
     def isolate(self, *hosts):
         """Cuts them off from the other hosts. They keep running, and their traffic is still judged."""
+        self.outages.begin(*hosts)
         self.switch.part(*(host.name for host in hosts))
         self.isolated, self.event_time = hosts, time.monotonic()
 
@@ -113,6 +118,7 @@ class Life:
         self.check_writes(step, must_read=not obstacle)
         if obstacle:
             raise Ended
+        self.outages.end(*self.live())
 
     def wait(self, hosts, seconds):
         """Empty once these hosts serve; otherwise the last reason why they do not."""

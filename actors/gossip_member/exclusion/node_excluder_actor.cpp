@@ -1,6 +1,7 @@
 #include "actors/gossip_member/exclusion/node_excluder_actor.hpp"
 
 #include <algorithm>
+#include <optional>
 #include <utility>
 
 #include <caf/actor_clock.hpp>
@@ -18,6 +19,8 @@
 #include "messages/gossip/exclusion_settings.hpp"
 #include "storage/catalog/exclusion_plan.hpp"
 #include "storage/catalog/tables.hpp"
+#include "storage/cluster/read_autopilot.hpp"
+#include "storage/cluster/tables.hpp"
 #include "storage/config_entry/topics.hpp"
 #include "storage/lmdb/checked_read.hpp"
 #include "storage/lmdb/environment.hpp"
@@ -54,11 +57,12 @@ class node_excluder_state : public actor_state<node_excluder_actor> {
 
   using actor_state::actor_state;
 
-  node_excluder_actor::behavior_type start(std::optional<m::exclusion_timing> timing) {
-    timing_ = timing;
+  node_excluder_actor::behavior_type start(const m::exclusion_options& options) {
+    options_ = options;
     self_->on_leadership([this] { on_leadership(); });
-    self_->send(node_.state_machine, subscription_to_everything());
-    apply_timing();
+    subscribe();
+    if (!follow_default())
+      apply_options();
     return {
         [this](const m::ObserverReport& report) { return on_report(report); },
         [this](const m::MemberEvent& event) { on_members(event); },
@@ -68,24 +72,45 @@ class node_excluder_state : public actor_state<node_excluder_actor> {
   }
 
  private:
-  void apply_timing() {
-    if (!timing_)
-      return core_.reset();
-    core_.set_timing(*timing_);
-    if (std::exchange(was_enabled_, true))
+  // The catalog matters only while there are reports, so its writes otherwise wake no thread.
+  void subscribe() {
+    const bool needs_catalog = self_->leads() && !core_.is_idle();
+    if (std::exchange(follows_catalog_, needs_catalog) == needs_catalog)
       return;
-    self_->send(node_.pool, m::SubscribeToMembers{});
-    self_->send(
-        node_.state_machine,
-        subscription_to({storage::topics::checks, storage::topics::services,
-                         storage::topics::config_entries, storage::topics::prepared_queries}));
+    namespace topics = storage::topics;
+    self_->send(node_.state_machine,
+                needs_catalog
+                    ? subscription_to({topics::autopilot, topics::checks, topics::services,
+                                       topics::config_entries, topics::prepared_queries})
+                    : subscription_to({topics::autopilot}));
+  }
+
+  // Applies the datacenter's default, and returns true, if it has changed. A failed read keeps it.
+  bool follow_default() {
+    const auto is_default = storage::checked_read(*node_.state, storage::excludes_nodes_by_default);
+    if (!is_default || std::exchange(options_.is_default, *is_default) == *is_default)
+      return false;
+    apply_options();
+    return true;
+  }
+
+  bool is_enabled() const { return options_.enabled.value_or(options_.is_default); }
+
+  void apply_options() {
+    self_->send(node_.pool, m::to_settings(options_));
+    is_outdated_ = true;
+    if (!is_enabled())
+      return core_.reset();
+    core_.set_timing(options_.timing);
+    if (!std::exchange(was_enabled_, true))
+      self_->send(node_.pool, m::SubscribeToMembers{});
   }
 
   void on_settings(const m::ExclusionSettings& settings) {
-    timing_ = m::timing_in(settings);
-    apply_timing();
-    must_adopt_ = must_adopt_ && timing_;
-    is_outdated_ = true;
+    const bool is_default = options_.is_default;
+    options_ = m::options_in(settings);
+    options_.is_default = is_default;
+    apply_options();
     advance();
   }
 
@@ -100,7 +125,7 @@ class node_excluder_state : public actor_state<node_excluder_actor> {
 
   // An older leader would never remove the exclusions.
   m::result<void> check_enabled() const {
-    if (!timing_)
+    if (!is_enabled())
       return m::failure{m::errc::failed, "exclude_unresponsive_nodes is off on the leader"};
     const auto format = storage::checked_read(*node_.state, [](const auto& txn) {
       return storage::meta_number(txn, storage::meta_rows::format);
@@ -118,7 +143,7 @@ class node_excluder_state : public actor_state<node_excluder_actor> {
     publish({});
     standing_.clear();
     ended_.clear();
-    must_adopt_ = timing_.has_value();
+    must_adopt_ = true;
     is_outdated_ = true;
     advance();
   }
@@ -132,6 +157,7 @@ class node_excluder_state : public actor_state<node_excluder_actor> {
   }
 
   void on_change(const m::ChangeSet& change) {
+    follow_default();
     if (change.everything())
       standing_.clear();  // a restore is no deregistration
     is_outdated_ = is_outdated_ || change.everything() || !core_.verdicts().empty();
@@ -140,7 +166,7 @@ class node_excluder_state : public actor_state<node_excluder_actor> {
 
   void advance() {
     if (!self_->leads())
-      return;
+      return subscribe();
     if (!core_.is_idle() && now() >= next_decision_)
       decide();
     if (is_outdated_ && !is_waiting_ && now() >= next_plan_)
@@ -149,6 +175,7 @@ class node_excluder_state : public actor_state<node_excluder_actor> {
       tick_.fire_by(next_decision_);
     if (is_outdated_ && !is_waiting_)
       tick_.fire_by(next_plan_);
+    subscribe();
   }
 
   void decide() {
@@ -194,9 +221,10 @@ class node_excluder_state : public actor_state<node_excluder_actor> {
   void update_catalog() {
     if (applied_term_ != self_->term())
       return await_state();
+    follow_default();
     const auto began = now();
     auto plan = storage::checked_read(*node_.state, [&](const auto& txn) {
-      if (must_adopt_) {
+      if (must_adopt_ && is_enabled()) {
         for (const auto& check : storage::read_exclusions(txn))
           core_.adopt(check.node(), began);
       }
@@ -279,13 +307,14 @@ class node_excluder_state : public actor_state<node_excluder_actor> {
         .set(static_cast<double>(plan.retained));
   }
 
-  std::optional<m::exclusion_timing> timing_;
+  m::exclusion_options options_;
   verdict_core core_{m::exclusion_timing{}};
   failure_streak failures_{*node_.conditions};
   std::uint64_t applied_term_ = 0;
   // Keys of checks. One that disappears was deregistered, and stays so until the verdict ends.
   std::set<std::string> standing_;
   std::set<std::string> ended_;
+  std::optional<bool> follows_catalog_;  // unset: no subscription yet
   bool was_enabled_ = false;
   bool must_adopt_ = false;
   bool is_outdated_ = false;  // the catalog may differ from the verdicts
@@ -299,8 +328,8 @@ class node_excluder_state : public actor_state<node_excluder_actor> {
 
 }  // namespace
 
-node_excluder_actor start(const node_context& node, std::optional<m::exclusion_timing> timing) {
-  return node.serve<answerer::node_excluder>(spawn_state<node_excluder_state>(node, timing));
+node_excluder_actor start(const node_context& node, const m::exclusion_options& options) {
+  return node.serve<answerer::node_excluder>(spawn_state<node_excluder_state>(node, options));
 }
 
 }  // namespace troupe::actors::gossip::exclusion

@@ -2,16 +2,14 @@
 // verdicts.
 #pragma once
 
-#include <optional>
-
 #include "actors/gossip_member/interface.hpp"
 #include "actors/runtime/node_context.hpp"
 #include "messages/gossip/exclusion_timing.hpp"
 
 namespace troupe::actors::gossip::exclusion {
 
-// Without a timing the setting is off, and it only removes another leader's exclusions.
-node_excluder_actor start(const node_context& node,
-                          std::optional<messages::exclusion_timing> timing);
+// While exclusion is off, it only removes another leader's exclusions. On every server it follows
+// the datacenter's default, and passes that and the settings on to the pool.
+node_excluder_actor start(const node_context& node, const messages::exclusion_options& options);
 
 }  // namespace troupe::actors::gossip::exclusion

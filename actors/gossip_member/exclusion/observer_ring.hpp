@@ -15,6 +15,8 @@ using ring_position = std::uint64_t;
 
 // The gossip tag of the members that are on the ring.
 inline constexpr auto observer_tag = "troupe_observer";
+// Its value. Agents before 0.14.0 have "1", and neither send nor understand alerts.
+inline constexpr auto observer_version = "2";
 inline constexpr std::size_t observers_per_node = 6;
 // With former subjects, which are still reported for a while.
 inline constexpr std::size_t subjects_max = 2 * observers_per_node;
@@ -42,17 +44,28 @@ void for_each_subject(const Ring& ring, ring_position observer, Take take) {
   }
 }
 
+// As for_each_subject(), in the other direction.
+template <class Ring, class Take>
+void for_each_observer(const Ring& ring, ring_position subject, Take take) {
+  auto next = ring.lower_bound(subject);
+  std::size_t taken = 0;
+  for (auto left = ring.size(); left > 0 && taken < observers_per_node; --left) {
+    if (next == ring.begin())
+      next = ring.end();
+    if ((--next)->first != subject && take(*next))
+      ++taken;
+  }
+}
+
 // Empty if `subject` is not on the ring.
 template <class Ring>
 std::vector<ring_position> observers_of(const Ring& ring, ring_position subject) {
   std::vector<ring_position> found;
-  auto next = ring.find(subject);
-  while (next != ring.end() && found.size() < observers_per_node &&
-         found.size() + 1 < ring.size()) {
-    if (next == ring.begin())
-      next = ring.end();
-    found.push_back((--next)->first);
-  }
+  if (ring.contains(subject))
+    for_each_observer(ring, subject, [&](const auto& entry) {
+      found.push_back(entry.first);
+      return true;
+    });
   return found;
 }
 

@@ -78,10 +78,11 @@ void verdict_core::find_suspects(time_point now) {
   std::erase_if(suspects_,
                 [](const auto& each) { return each.second.reporters.size() < reports_min; });
   for (auto& [node, each] : suspects_) {
-    // A node that has failed sent its last report at least a timeout before it became a suspect.
+    // A node that has failed sent its last report at least a report delay before it became a
+    // suspect.
     const auto own = reports_.find(node);
     each.is_silent = own == reports_.end() ||
-                     own->second.expires - report_lifetime <= each.since - timing_.timeout;
+                     own->second.expires - report_lifetime <= each.since - timing_.report_delay();
   }
 }
 
@@ -131,18 +132,31 @@ bool verdict_core::is_withdrawn(ring_position node) const {
   return 2 * heard > witnesses.size();
 }
 
-// All reports of one event arrive within a probe interval. Waiting for them makes a rack one
-// change, and lets an observer withdraw a report that was stuck behind a partition.
+// A quorum must last a probe interval. That completes the timeout, and lets an observer withdraw a
+// report that was stuck behind a partition. The nodes of a rack reach theirs within about an
+// interval of each other, so waiting for the last one makes them one change.
 std::vector<verdict> verdict_core::add_verdicts(time_point now) {
+  // While this node is stalled it reads no withdrawals, so that time does not count.
+  const auto elapsed = std::min<std::chrono::nanoseconds>(now - std::exchange(last_decision_, now),
+                                                          4 * decision_interval);
+  const auto wait = timing_.probe_interval + decision_interval;
   std::vector<ring_position> agreed;
-  auto first = now;
-  for (const auto& [node, each] : suspects_) {
-    if (!verdicts_.contains(node) && has_quorum(node)) {
-      agreed.push_back(node);
-      first = std::min(first, each.since);
+  bool is_any_pending = false;
+  std::chrono::nanoseconds longest{0};
+  for (auto& [node, each] : suspects_) {
+    if (verdicts_.contains(node) || !has_quorum(node)) {
+      each.agreed_for.reset();
+      continue;
     }
+    const auto lasted = each.agreed_for ? *each.agreed_for + elapsed : std::chrono::nanoseconds{0};
+    each.agreed_for = lasted;
+    longest = std::max(longest, lasted);
+    if (lasted >= wait)
+      agreed.push_back(node);
+    else
+      is_any_pending = true;
   }
-  if (now - first < timing_.probe_interval + decision_interval)
+  if (is_any_pending && longest < wait + timing_.probe_interval * 3 / 2)
     return {};
   std::vector<verdict> added;
   for (const auto node : agreed) {

@@ -2,6 +2,7 @@
 #pragma once
 
 #include <map>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -56,7 +57,8 @@ class verdict_core {
   struct suspect {
     std::vector<ring_position> reporters;
     time_point since;
-    bool is_silent = true;  // it does not reach the leader either
+    bool is_silent = true;                                    // it does not reach the leader either
+    std::optional<std::chrono::nanoseconds> agreed_for = {};  // how long it has had a quorum
   };
   struct penalty {
     std::chrono::nanoseconds hold{0};
@@ -77,6 +79,7 @@ class verdict_core {
   std::map<ring_position, suspect> suspects_;
   std::map<ring_position, verdict> verdicts_;
   std::map<ring_position, penalty> penalties_;
+  time_point last_decision_{};
 };
 
 }  // namespace troupe::actors::gossip::exclusion

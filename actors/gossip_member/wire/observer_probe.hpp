@@ -14,7 +14,9 @@ namespace troupe::actors::gossip::wire {
 // The response is the request with another type.
 struct observer_probe {
   // opt_out: the subject is about to stop, or has the setting off.
-  enum class kind : std::uint8_t { request = 0xc0, response, opt_out };
+  // alert: from one observer to the others, which then probe the subject. It has no response.
+  // stop_notice: from the subject, so that its observers probe it at once and get the opt_out.
+  enum class kind : std::uint8_t { request = 0xc0, response, opt_out, alert, stop_notice };
 
   kind type = kind::request;
   std::uint64_t subject = 0;
@@ -36,7 +38,7 @@ inline std::optional<observer_probe> decode_observer_probe(std::string_view byte
   if (bytes.size() < observer_probe_bytes)
     return std::nullopt;
   const auto type = static_cast<observer_probe::kind>(bytes.front());
-  if (type < observer_probe::kind::request || type > observer_probe::kind::opt_out)
+  if (type < observer_probe::kind::request || type > observer_probe::kind::stop_notice)
     return std::nullopt;
   return observer_probe{type, read_big_endian(bytes.substr(1, 8)),
                         static_cast<std::uint32_t>(read_big_endian(bytes.substr(9, 4)))};

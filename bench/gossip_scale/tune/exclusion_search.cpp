@@ -81,9 +81,14 @@ exclusion_advice search_exclusion(const tune_options& options, const std::atomic
   }
   std::ranges::stable_sort(all, {}, &exclusion_candidate::exclusion_s);
   exclusion_advice advice;
-  advice.table = fmt::format("{:>39} {:>23}\n", "a crash is", "% of the time excluded") +
-                 fmt::format(exclusion_format, "", "probe", "timeout", "out after", "from pauses",
-                             "from loss", "more bytes/s");
+  advice.table = fmt::format(
+      "pauses of each member a day: {}, of {} on average; times rest on {} crashes\n"
+      "tolerated: a running node is excluded {} % of the time, which ends no session\n\n",
+      options.pauses_per_day, to_go_duration(options.pause_mean), options.crashes,
+      options.excluded_percent_max);
+  advice.table += fmt::format("{:>39} {:>23}\n", "a crash is", "% of the time excluded") +
+                  fmt::format(exclusion_format, "", "probe", "timeout", "out after", "from pauses",
+                              "from loss", "more bytes/s");
   std::vector<curve> groups{{"tolerated", {}}, {"not tolerated", {}}, {"recommended", {}}};
   const auto limit = static_cast<double>(options.bytes_per_second_max);
   for (const auto& one : all) {

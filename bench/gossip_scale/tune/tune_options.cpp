@@ -46,7 +46,7 @@ void declare(messages::go_flags& flags, tune_flags& raw, tune_options& made) {
   flags.heading("Discovery")
       .add("exclusion", &made.tunes_exclusion,
            "tune exclude_unresponsive_nodes instead; -bandwidth is then what it adds, by default "
-           "3000")
+           "750")
       .add("excluded", &raw.excluded, "percent of the time that a running node may be excluded");
   flags.heading("Runs")
       .add("crashes", &made.crashes, "crashes to measure for each candidate")
@@ -101,7 +101,7 @@ messages::result<tune_options> parse_tune_options(const std::vector<std::string>
   if (!flags.given("rtt"))
     made.round_trip = made.is_wan ? 100ms : 1ms;
   if (made.tunes_exclusion && !flags.given("bandwidth"))
-    made.bytes_per_second_max = 3000;
+    made.bytes_per_second_max = 750;
   for (const auto* problem : {range_problem(raw, made), mode_problem(flags, made)}) {
     if (problem != nullptr)
       return messages::failure{messages::errc::bad_request, problem};

@@ -196,7 +196,6 @@ result<void> write_first_server(const secure_node& node, const new_datacenter& m
       R"(# Written by `troupe secure`: mutual TLS, gossip encryption, and ACLs that deny by default.
 {}encrypt          = "{}"
 auto_encrypt {{ tls = true }}
-exclude_unresponsive_nodes = true
 tls {{
   internal_rpc {{
     verify_incoming        = true

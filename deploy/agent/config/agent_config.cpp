@@ -95,7 +95,7 @@ result<void> take_gossip(agent_config& to) {
     to.warnings.push_back(std::string(name) +
                           ".probe_timeout: exceeds probe_interval; using probe_interval");
   }
-  return messages::check_exclusion_timing(to.exclusion());
+  return messages::check_exclusion_timing(to.exclusion().timing);
 }
 
 result<void> take_watches(agent_config& to) {

@@ -105,8 +105,11 @@ struct agent_config : agent_settings {
 
   log_options log() const;
   messages::Locality node_locality() const;
-  messages::exclusion_timing exclusion() const {
-    return {exclusion_probe_interval, exclusion_timeout};
+  messages::exclusion_options exclusion() const {
+    return {{exclusion_probe_interval, exclusion_timeout},
+            source.has_exclude_unresponsive_nodes() ? std::optional(exclude_unresponsive_nodes)
+                                                    : std::nullopt,
+            source.has_exclusion_probe_interval() || source.has_exclusion_timeout()};
   }
   actors::raft::snapshot_rules raft_snapshots() const;
   // Far below Consul's seconds, which allow for much slower disks and networks.

@@ -133,7 +133,8 @@ record describe(messages::CaConfiguration row) {
   return make_record(row, "configuration", "CA");
 }
 
-record describe(const messages::AutopilotConfiguration& row) {
+record describe(messages::AutopilotConfiguration row) {
+  row.clear_excludes_nodes();  // Consul has no such field
   return make_record(row, "configuration", "autopilot");
 }
 

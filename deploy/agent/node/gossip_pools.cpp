@@ -7,6 +7,7 @@
 #include <caf/send.hpp>
 #include <fmt/format.h>
 
+#include "actors/gossip_member/exclusion/offer.hpp"
 #include "actors/gossip_member/gossip_member_actor.hpp"
 #include "actors/gossip_member/serf/key_operations.hpp"
 #include "actors/runtime/errors.hpp"
@@ -167,10 +168,6 @@ result<actors::gossip_member_settings> member_settings(const agent_config& confi
   auto& serf = made.pool.serf;
   serf.node_name = plan.self.name();
   serf.tags.insert(plan.self.tags().begin(), plan.self.tags().end());
-  if (config.exclude_unresponsive_nodes && plan.kind == gossip::serf::pool_kind::lan) {
-    made.pool.exclusion = config.exclusion();
-    serf.tags[gossip::exclusion::observer_tag] = "1";
-  }
   serf.reconnect_timeout = plan.reconnect_timeout;
   serf.coordinates = !config.disable_coordinates;
   serf.rejoin_after_leave = config.rejoin_after_leave;
@@ -198,9 +195,9 @@ result<actors::gossip_member_settings> member_settings(const agent_config& confi
 
 }  // namespace
 
-result<std::unique_ptr<gossip_pools>> gossip_pools::start(const actors::node_context& node,
-                                                          const agent_config& config,
-                                                          const fs::path& data_dir) {
+result<std::unique_ptr<gossip_pools>> gossip_pools::start(
+    const actors::node_context& node, const agent_config& config, const fs::path& data_dir,
+    const messages::exclusion_options& exclusion) {
   std::error_code ignored;  // what is written into it says why it is not there
   fs::create_directories(data_dir / "serf", ignored);
   std::unique_ptr<gossip_pools> made(new gossip_pools(node));
@@ -208,8 +205,11 @@ result<std::unique_ptr<gossip_pools>> gossip_pools::start(const actors::node_con
     auto settings = member_settings(config, plan, node.id, data_dir);
     if (!settings)
       return settings.error();
-    if (plan.kind == gossip::serf::pool_kind::lan)
+    if (plan.kind == gossip::serf::pool_kind::lan) {
       settings->member_count = made->lan_members_;
+      settings->pool.exclusion = exclusion;
+      gossip::exclusion::apply_options(exclusion, std::nullopt, settings->pool.serf.tags);
+    }
     settings->identity =
         made->identities_.emplace_back(std::make_shared<actors::latest<gossip::pool_identity>>(
             std::make_shared<const gossip::pool_identity>()));

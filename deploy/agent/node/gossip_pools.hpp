@@ -29,7 +29,7 @@ class gossip_pools {
   // Listens. Fails with a line for the operator.
   static messages::result<std::unique_ptr<gossip_pools>> start(
       const actors::node_context& node, const agent_config& config,
-      const std::filesystem::path& data_dir);
+      const std::filesystem::path& data_dir, const messages::exclusion_options& exclusion);
   // By which it speaks now, base64; empty: packets are not encrypted.
   static std::string present_key(const agent_config& config, const std::filesystem::path& data_dir);
   ~gossip_pools();  // ends both

@@ -188,10 +188,12 @@ struct node_base {
 struct membership : node_base {
   std::unique_ptr<gossip_pools> gossip = {};
   actors::pool_operator_actor pools = {};
-  // Set while other agents would report it if it stopped.
-  shared_latest<messages::exclusion_timing> observed = make_latest<messages::exclusion_timing>();
+  // As configured, which a reload changes.
+  shared_latest<messages::exclusion_options> exclusion = make_latest<messages::exclusion_options>();
+  std::atomic<bool> has_announced_stop = false;
 
   messages::result<void> start_gossip();
+  messages::exclusion_options initial_exclusion() const;
   void start_observer(const actors::router_actor& router);
   void reload_exclusion(const agent_config& wanted,
                         const actors::node_excluder_actor& excluder) const;

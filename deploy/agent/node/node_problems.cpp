@@ -64,10 +64,10 @@ void agent_actors::start_problem_monitor() {
   examine();
   auto& home = *host.threads.front();
   repeat_disk_work(home, {std::chrono::seconds{5}, examine});
-  const auto server_features = [observed = members.observed,
+  const auto server_features = [exclusion = members.exclusion,
                                 checks = config.external_checks.enabled] {
     std::vector<std::string> names;
-    if (observed->load())
+    if (exclusion->load()->enabled == true)
       names.emplace_back("exclude_unresponsive_nodes");
     if (checks)
       names.emplace_back("external_checks");

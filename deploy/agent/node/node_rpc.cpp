@@ -140,7 +140,7 @@ void rpc_actors::start_routers() {
       if (config.enrollment.gives_certificates())
         needs.enrollment = [this] {
           auto terms = security.enrollment_terms();
-          terms.set_excludes_nodes(members.observed->load() != nullptr);  // a reload changes it
+          terms.set_excludes_nodes(members.exclusion->load()->enabled == true);
           return terms;
         };
       give_access(needs, *host.threads[i]);

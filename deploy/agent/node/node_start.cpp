@@ -43,9 +43,11 @@ constexpr std::chrono::seconds registration_timeout{10};
 }  // namespace
 
 result<void> membership::start_gossip() {
+  exclusion->store(std::make_shared<messages::exclusion_options>(config.exclusion()));
   auto started = gossip_pools::start(
       host.context.on(*host.control_thread), config,
-      config.data_dir.empty() ? data.temporary->path() : fs::path(config.data_dir));
+      config.data_dir.empty() ? data.temporary->path() : fs::path(config.data_dir),
+      initial_exclusion());
   if (!started)
     return started.error();
   gossip = std::move(*started);

@@ -20,22 +20,38 @@ def harness():
         yield importlib.import_module("harness")
 
 
+@contextlib.contextmanager
+def started(harness, folder, **more):
+    setup = harness.cluster.Setup(clients=1, tls=True, acl=True, raft_multiplier=5, services=1, **more)
+    with contextlib.ExitStack() as stack:
+        yield harness.cluster.Cluster([str(BINARY)], setup, 20, folder, stack)
+
+
 @pytest.fixture(scope="module")
 def cluster(harness, tmp_path_factory):
-    setup = harness.cluster.Setup(clients=1, tls=True, acl=True, raft_multiplier=5, services=1)
-    with contextlib.ExitStack() as stack:
-        yield harness.cluster.Cluster([str(BINARY)], setup, 20, tmp_path_factory.mktemp("wakeups"), stack)
+    with started(harness, tmp_path_factory.mktemp("wakeups")) as made:
+        yield made
 
 
-def test_an_idle_client_wakes_at_most_12_times_a_second(harness, cluster):
+def expect_a_quiet_window(harness, cluster, most):
     samples = []
 
     def has_had_a_quiet_window():
         samples.append((time.monotonic(), harness.agents.wakeups(cluster.client().process)))
         now, count = samples[-1]
-        return any(now - then >= 5 and 0 < count - before <= 12 * (now - then) for then, before in samples)
+        return any(now - then >= 5 and 0 < count - before <= most * (now - then) for then, before in samples)
 
-    wait_for(has_had_a_quiet_window, seconds=40, every=0.5, what="5 s with at most 12 wakeups a second")
+    wait_for(has_had_a_quiet_window, seconds=40, every=0.5, what=f"5 s with at most {most} wakeups a second")
+
+
+def test_an_idle_client_wakes_at_most_12_times_a_second_without_exclusion(harness, tmp_path):
+    with started(harness, tmp_path, excludes_nodes=False) as cluster:
+        expect_a_quiet_window(harness, cluster, 12)
+
+
+def test_exclusion_adds_at_most_three_wakeups_for_each_probe_round(harness, cluster):
+    """Its timer, a request and a response. A round lasts at least 270 ms."""
+    expect_a_quiet_window(harness, cluster, 12 + 3 / 0.27)
 
 
 @pytest.mark.parametrize("kind", ["kv_get", "health", "dns", "renewal"])

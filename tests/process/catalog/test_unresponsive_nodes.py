@@ -2,9 +2,11 @@
 
 import json
 import pathlib
+import re
 import signal
 import subprocess
 import tarfile
+import time
 
 import pytest
 
@@ -18,7 +20,9 @@ from support.seeded_faults import configure
 from support.ui import UI_FLAG
 
 # Gossip is too slow to fail a node during a test.
-ON = {"exclude_unresponsive_nodes": True, "gossip_lan": {"suspicion_mult": 300}, "leave_on_terminate": False}
+UNSET = {"gossip_lan": {"suspicion_mult": 300}, "leave_on_terminate": False}
+ON = UNSET | {"exclude_unresponsive_nodes": True}
+RELEASES = pathlib.Path(__file__).resolve().parents[2] / "data/releases"
 METRICS = {"telemetry": {"prometheus_retention_time": "1h", "disable_hostname": True}}
 PASSING = {"TTL": "1h", "Status": "passing"}
 
@@ -52,9 +56,9 @@ def wait_until_observed(*members):
     wait_for(lambda: all(gauge(each, "observed") == len(members) - 1 for each in members), 30, what="a response to each observer")
 
 
-def join(agents, server, names, settings=lambda name: {}):
+def join(agents, server, names, settings=lambda name: {}, base=ON):
     seed = f"-retry-join=127.0.0.1:{server.ports['serf_lan']}"
-    clients = [agents(f"-node={name}", seed, server=False, config=ON | METRICS | settings(name)) for name in names]
+    clients = [agents(f"-node={name}", seed, server=False, config=base | METRICS | settings(name)) for name in names]
     for number, client in enumerate(clients):
         register(client, "web", Address=f"192.0.2.{number}")
     expect(server, *names)
@@ -130,6 +134,14 @@ def test_a_planned_stop_and_a_node_without_the_setting_are_not_excluded(agents):
     assert not {"a", "b"} & {node for node, _ in history(server)}
 
 
+def test_an_agent_stops_although_an_observer_does_not_respond(agents):
+    server = agents(config=ON | METRICS)
+    hung, other = join(agents, server, "ab")
+    wait_until_observed(server, hung, other)
+    hung.pause()
+    assert other.stop() == 0
+
+
 def test_a_report_needs_the_observers_own_node_permission(agents):
     server = agents(config=ON | METRICS | DENY)
     wait_for(lambda: ask(server, "GET", "/v1/acl/token/self", ROOT).status == 200)
@@ -139,6 +151,7 @@ def test_a_report_needs_the_observers_own_node_permission(agents):
     wait_until_observed(server, hung, other)
     hung.pause()
     wait_for(lambda: "failed to report unresponsive nodes: Permission denied" in other.log_text())
+    assert "Give this agent a token with node:write on its own node" in other.log_text()
     assert nodes(server) == {"a", "b"}
     api(other, "PUT", "agent/token/agent", {"Token": tokens["b"]})
     expect(server, "b")
@@ -175,7 +188,7 @@ def test_a_leader_without_the_setting_removes_exclusions_also_from_a_snapshot(ag
 
 
 def test_nothing_is_excluded_until_the_upgrade_is_finalized(agents, tmp_path):
-    with tarfile.open(pathlib.Path(__file__).resolve().parents[2] / "data/releases/release_0_11_0.tar.gz") as stored:
+    with tarfile.open(RELEASES / "release_0_11_0.tar.gz") as stored:
         stored.extractall(tmp_path / "data")
     server = agents(data_dir=tmp_path / "data", config=ON | METRICS)
     for row in api(server, "GET", "catalog/service/web"):
@@ -253,3 +266,67 @@ def test_the_setting_reloads_and_an_operator_ends_an_exclusion(agents):
     assert "got no response from node a. It has failed repeatedly" in exclusions(server)["a"]["Output"]
     reload(server, False)
     expect(server, "a", "b")
+
+
+def tagged(agent, tag):
+    return {member["Name"] for member in api(agent, "GET", "agent/members") if tag in member["Tags"]}
+
+
+def expect_observers(agent, *names):
+    wait_for(lambda: tagged(agent, "troupe_observer") == set(names), 30, what=f"the observers {names}")
+
+
+def test_a_new_cluster_has_it_on_unless_an_agent_turns_it_off(agents):
+    server = agents("-node=s", config=UNSET | METRICS)
+    hung, other, _ = join(agents, server, "abc", lambda name: {"exclude_unresponsive_nodes": False} if name == "c" else {}, UNSET)
+    autopilot = api(server, "GET", "operator/autopilot/configuration")
+    assert not [key for key in autopilot if "exclude" in key.lower()]
+    api(server, "PUT", "operator/autopilot/configuration", autopilot | {"MaxTrailingLogs": 300})
+    server.kill()
+    server.start()
+    expect_observers(server, *"sab")
+    wait_until_observed(server, hung, other)
+    hung.pause()
+    expect(server, "b", "c")
+    hung.process.send_signal(signal.SIGCONT)
+
+    configure(server, exclude_unresponsive_nodes=False)
+    assert server.put("/v1/agent/reload").status == 200
+    expect_observers(other)
+    wait_for(lambda: gauge(other, "observed") == 0)
+    assert re.findall(r"exclude_unresponsive_nodes is (\w+)$", other.log_text(), re.M) == ["on", "off"]
+
+
+def test_clients_without_timing_settings_take_those_of_the_servers(agents):
+    server = agents(config=UNSET | METRICS | {"exclusion_timeout": "4s"})
+    hung, *others = join(agents, server, "abcd", base=UNSET)
+    wait_until_observed(server, hung, *others)
+    began = time.monotonic()
+    hung.pause()
+    expect(server, *"bcd")
+    assert time.monotonic() - began >= 4
+
+
+@pytest.mark.parametrize("snapshot", ["release_0_13_0.snap", "consul_import_0_13_0.snap"])
+def test_the_default_follows_a_restore(agents, snapshot):
+    server = agents("-node=s", config=UNSET)
+    (client,) = join(agents, server, "a", base=UNSET)
+    expect_observers(client, *"sa")
+    own = server.get("/v1/snapshot").body
+    assert server.put("/v1/snapshot", (RELEASES / snapshot).read_bytes()).status == 200
+    expect_observers(client)
+    assert server.put("/v1/snapshot", own).status == 200
+    expect_observers(client, *"sa")
+
+
+def test_an_upgraded_cluster_keeps_it_off_at_agents_without_the_setting(agents, tmp_path):
+    with tarfile.open(RELEASES / "release_0_13_0.tar.gz") as stored:
+        stored.extractall(tmp_path / "data")
+    server = agents(data_dir=tmp_path / "data", config=ON)
+    api(server, "PUT", "operator/upgrade/finalize")
+    api(server, "PUT", "operator/autopilot/configuration", api(server, "GET", "operator/autopilot/configuration"))
+    server.stop()
+    server.start()
+    client = agents("-node=a", f"-retry-join=127.0.0.1:{server.ports['serf_lan']}", server=False, config=UNSET)
+    expect_observers(client, api(server, "GET", "agent/self")["Member"]["Name"])
+    assert not tagged(client, "troupe_exclude")

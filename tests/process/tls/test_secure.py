@@ -277,14 +277,28 @@ def test_a_services_certificate_is_no_nodes(sealed, agents):
 
 
 def test_nodes_exclude_unresponsive_ones_if_their_servers_do(sealed):
-    def observers_after_join(name):
+    def join(name):
         datacenter.join(name)
         wait_for(lambda: name in names(datacenter), what=f"{name} in the catalog")
+
+    def observers():
         return {each["Name"] for each in datacenter.get(datacenter.first, "/v1/agent/members").json() if "troupe_observer" in each["Tags"]}
 
-    datacenter = sealed(uses=2)
-    assert observers_after_join("early") == {"first", "early"}
+    def expect_observers(*wanted):
+        wait_for(lambda: observers() == set(wanted), 30, what=f"the observers {wanted}")
+
+    def reload(value):
+        file.write_text(f"{original}exclude_unresponsive_nodes = {value}\n")
+        datacenter.operator("reload")
+
+    datacenter = sealed(uses=3)
     file = datacenter.folder / "first/troupe.secure.hcl"
-    file.write_text(file.read_text().replace("exclude_unresponsive_nodes = true", ""))
-    datacenter.operator("reload")
-    assert observers_after_join("late") == {"early"}
+    original = file.read_text()
+    join("default")
+    expect_observers("first", "default")
+    reload("true")
+    join("early")
+    expect_observers("first", "default", "early")
+    reload("false")
+    join("late")
+    expect_observers("early")

@@ -31,7 +31,7 @@ class simulated_exclusion : public ::testing::Test {
   scenario what_;
 };
 
-TEST_F(simulated_exclusion, takes_about_a_second_at_any_size_and_hands_over_to_gossip) {
+TEST_F(simulated_exclusion, takes_under_a_second_at_any_size_and_hands_over_to_gossip) {
   what_.crashes = 1;
   what_.network.loss = 0.02;
   for (const auto members : {3U, 8U, 100U}) {
@@ -39,7 +39,7 @@ TEST_F(simulated_exclusion, takes_about_a_second_at_any_size_and_hands_over_to_g
     const auto seen = five_runs().discovery;
     EXPECT_EQ(seen.exclusion_s.size(), 5U);
     EXPECT_EQ(seen.changes, 5U) << members;
-    EXPECT_LT(percentile(seen.exclusion_s, 50), 1.5);
+    EXPECT_LT(percentile(seen.exclusion_s, 50), 1);
     EXPECT_LT(percentile(seen.exclusion_s, 100), 3);
     EXPECT_EQ(seen.wrongly_excluded_node_s, 0);
   }
@@ -59,10 +59,16 @@ TEST_F(simulated_exclusion, spares_the_subjects_of_slow_observers) {
   }
 }
 
-TEST_F(simulated_exclusion, costs_under_3_kb_a_second) {
+TEST_F(simulated_exclusion, does_not_overload_a_slow_member) {
+  what_.slow_members = 4;
+  what_.slow_handling_time = 30ms;
+  EXPECT_EQ(five_runs().discovery.changes, 0U);
+}
+
+TEST_F(simulated_exclusion, costs_under_600_bytes_a_second) {
   const auto with = sent_bytes_per_second(five_runs(), what_.members);
   what_.exclusion.reset();
-  EXPECT_NEAR(with - sent_bytes_per_second(five_runs(), what_.members), 2850, 150);
+  EXPECT_NEAR(with - sent_bytes_per_second(five_runs(), what_.members), 540, 60);
 }
 
 TEST(discovery_meter, tells_right_from_wrong_exclusions) {

@@ -36,6 +36,15 @@ class autopilot_configuration : public ::testing::Test {
     return found.configurations().empty() ? m::AutopilotConfiguration() : found.configurations(0);
   }
 
+  void finalize(unsigned level) {
+    m::RaftConfiguration configuration;
+    configuration.set_feature_level(level);
+    auto entry = command_entry(server_.index() + 1, {});
+    entry.set_kind(m::LogEntry::CONFIGURATION);
+    entry.set_data(configuration.SerializeAsString());
+    server_.run_entries({entry});
+  }
+
   temporary_directory directory_;
   replica server_{directory_.path() / "data"};
   std::uint64_t index_ = 0;
@@ -93,6 +102,25 @@ TEST_F(autopilot_configuration, of_a_first_leader_never_replaces_another) {
   EXPECT_FALSE(second.result.done());
   EXPECT_TRUE(second.changes.empty());
   EXPECT_EQ(only().max_trailing_logs(), 1U);
+}
+
+TEST_F(autopilot_configuration, of_a_new_datacenter_keeps_exclusion_on) {
+  finalize(10);
+  EXPECT_FALSE(excludes_nodes_by_default(server_.read()));
+  server_.run(set_first(1));
+  EXPECT_TRUE(excludes_nodes_by_default(server_.read()));
+  server_.run(set(2));
+  EXPECT_TRUE(excludes_nodes_by_default(server_.read()));
+}
+
+TEST_F(autopilot_configuration, of_an_upgraded_datacenter_keeps_exclusion_off) {
+  finalize(9);
+  server_.run(set_first(1));
+  finalize(10);
+  auto command = set(2);
+  command.mutable_autopilot()->mutable_configuration()->set_excludes_nodes(true);
+  server_.run(command);
+  EXPECT_FALSE(excludes_nodes_by_default(server_.read()));
 }
 
 }  // namespace

@@ -104,7 +104,9 @@ def inspect(home):
         for pool, path in {"lan": "agent/members", "wan": "agent/members?wan=1"}.items():
             for member in get(connection, path) or []:
                 found[pool] = {key: member[key] for key in ("Name", "Addr", "Port", "Tags")}
-    text, node_id = json.dumps(dict(leaves(found))), report["Config"]["NodeID"]
+    # These come some time after the first election. test_unresponsive_nodes.py waits for them.
+    settled = {path: value for path, value in leaves(found) if not path.endswith((".Tags.troupe_exclude", ".Tags.troupe_observer"))}
+    text, node_id = json.dumps(settled), report["Config"]["NodeID"]
     return json.loads(text if node_id == UUID else text.replace(node_id, "<id>"))
 
 

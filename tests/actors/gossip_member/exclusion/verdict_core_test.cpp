@@ -48,6 +48,7 @@ TEST_F(verdicts, need_a_majority_of_the_nodes_own_observers) {
   report({0, 1, 2, 3, 4, 5, 6, 11}, {10});
   EXPECT_EQ(after(1s), numbers{});
   report({7}, {10});
+  EXPECT_EQ(after(325ms), numbers{});
   EXPECT_EQ(after(25ms), numbers{10});
 }
 
@@ -69,7 +70,7 @@ TEST_F(verdicts, take_a_rack_with_its_observers_in_one_change) {
   report({1, 2, 3, 4}, {7});
   EXPECT_EQ(after(300ms), numbers{});
   report({4, 5, 6}, {7, 8, 9, 10});
-  EXPECT_EQ(after(50ms), (numbers{7, 8, 9, 10}));
+  EXPECT_EQ(after(350ms), (numbers{7, 8, 9, 10}));
   EXPECT_EQ(changes_, 1);
 }
 
@@ -93,6 +94,16 @@ TEST_F(verdicts, ignore_a_report_that_is_withdrawn_or_overtaken) {
   report({4, 5, 6, 7}, {});
   sequence_ = 0;
   report({4, 5, 6, 7}, {10});
+  after(1s);
+  EXPECT_EQ(changes_, 0);
+}
+
+TEST_F(verdicts, wait_for_withdrawals_after_a_stall_of_the_leader) {
+  report({4, 5, 6, 7}, {10});
+  after(100ms);
+  now_ += 2s;
+  EXPECT_EQ(after(50ms), numbers{});
+  report({4, 5, 6, 7}, {});
   after(1s);
   EXPECT_EQ(changes_, 0);
 }
