@@ -139,7 +139,7 @@ def test_an_agent_stops_although_an_observer_does_not_respond(agents):
     hung, other = join(agents, server, "ab")
     wait_until_observed(server, hung, other)
     hung.pause()
-    assert other.stop() == 0
+    assert other.stop() == 1  # as in Consul, for an agent that does not leave
 
 
 def test_a_report_needs_the_observers_own_node_permission(agents):
