@@ -52,7 +52,8 @@ void for_each_observer(const Ring& ring, ring_position subject, Take take) {
   for (auto left = ring.size(); left > 0 && taken < observers_per_node; --left) {
     if (next == ring.begin())
       next = ring.end();
-    if ((--next)->first != subject && take(*next))
+    --next;
+    if (next->first != subject && take(*next))
       ++taken;
   }
 }
