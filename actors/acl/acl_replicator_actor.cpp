@@ -142,7 +142,8 @@ class acl_replicator final : public replicator {
 
 void start_acl_replicator(const node_context& node, replicator_settings settings,
                           acl_replication_options options) {
-  start_replicator(node, std::make_shared<acl_replicator>(std::move(settings), std::move(options)));
+  node.serve<answerer::acl_replicator>(spawn_replicator(
+      node, std::make_shared<acl_replicator>(std::move(settings), std::move(options))));
 }
 
 }  // namespace troupe::actors::replication

@@ -73,7 +73,8 @@ class entry_replicator final : public replicator {
 }  // namespace
 
 void start_entry_replicator(const node_context& node, replicator_settings settings) {
-  start_replicator(node, std::make_shared<entry_replicator>(std::move(settings)));
+  node.serve<answerer::entry_replicator>(
+      spawn_replicator(node, std::make_shared<entry_replicator>(std::move(settings))));
 }
 
 }  // namespace troupe::actors::replication

@@ -201,7 +201,8 @@ class kv_replicator final : public replicator {
 
 void start_kv_replicator(const node_context& node, const replicator_settings& settings,
                          const std::string& prefix) {
-  start_replicator(node, std::make_shared<kv_replicator>(*node.metrics, settings, prefix));
+  node.own(
+      spawn_replicator(node, std::make_shared<kv_replicator>(*node.metrics, settings, prefix)));
 }
 
 }  // namespace troupe::actors::replication

@@ -20,6 +20,8 @@
 #include "messages/config_entry/definition.hpp"
 #include "messages/failure_text.hpp"
 #include "messages/go_compat/go_quote.hpp"
+#include "messages/limit_reached.hpp"
+#include "messages/limits/rpc.hpp"
 
 namespace troupe::actors::replication {
 
@@ -102,11 +104,13 @@ replicator_actor::behavior_type replicator::start(actor_of<replicator_actor>* se
   self_ = self;
   make_gauges();
   round_timer_.emplace(*self_, [this] { next_round(); });
+  wait_timer_.emplace(*self_, [this] { on_wait_expired(); });
   self_->on_leadership([this] { restart(); });
   self_->every_while_leading(status_interval, [this] { publish(); });
   self_->send(own_node().state_machine, subscription_to_everything());
   restart();
-  return {[this](const m::ChangeSet&) { restart(); }};
+  return {[this](const m::ChangeSet&) { restart(); },
+          [this](const m::ReplicationStatusQuery&) { return on_sync(); }};
 }
 
 // -- rounds ---------------------------------------------------------------------------
@@ -120,13 +124,17 @@ void replicator::restart() {
   logged_cause_.clear();
   lag_ = lag_clock(now());
   status_.Clear();
+  is_late_ = false;
   if (self_->leads())
     wait_for(0s);
+  else
+    release_writes(waiting_.size());
   publish();
 }
 
 void replicator::abandon_round() {
   ++round_;
+  is_idle_ = false;
   writes_.clear();
   writes_in_flight_ = 0;
   on_written_ = nullptr;
@@ -145,6 +153,7 @@ void replicator::wait_for(nanoseconds pause) {
 }
 
 void replicator::next_round() {
+  is_idle_ = false;
   if (check_due_ <= now())
     check_source();
   else
@@ -164,15 +173,18 @@ void replicator::begin_round() {
     comparing_since_ = now();
   }
   has_response_ = false;
+  covered_ = waiting_.size();
   run_round();
 }
 
 void replicator::block_after(m::ReadOptions& options, std::uint64_t index) {
-  options.set_min_index(index);
+  is_idle_ = index != 0 && waiting_.empty();
+  options.set_min_index(is_idle_ ? index : 0);
   options.set_wait_ms(poll_wait.count());
 }
 
 bool replicator::is_same_history(const m::QueryMeta& meta) {
+  is_idle_ = false;
   const std::pair state(meta.generation(), meta.restored());
   if (meta.cluster_id() != source_id_ || state != source_state_.value_or(state)) {
     restart_round();
@@ -267,13 +279,17 @@ void replicator::finish_round(std::uint64_t index) {
     lag_.on_applied(now(), traits_.pause + with_most_jitter(poll_wait) + poll_margin);
     status_.set_replicated_index(index);
     status_.set_last_success(own_node().unix_now_ns());
-    wait_for(traits_.pause);
+    release_writes(covered_);
+    is_late_ = false;
+    is_idle_ = waiting_.empty();
+    wait_for(is_idle_ ? traits_.pause : 0ms);
   }
   publish();
 }
 
 void replicator::fail(const m::failure& why) {
   abandon_round();
+  release_writes(waiting_.size());
   ++failures_;
   const bool is_denied = why.code == m::errc::forbidden;
   auto cause = m::text_of(why);
@@ -288,6 +304,35 @@ void replicator::fail(const m::failure& why) {
   wait_for(means_outage(why) ? outage_retry_pause
                              : retry_pauses.unreported_delay(failures_ - 1, 0));
   publish();
+}
+
+// -- writes that wait for the replica -------------------------------------------------
+
+caf::result<m::ReplicationStatus> replicator::on_sync() {
+  if (!self_->leads() || failures_ > 0 || is_stopped() || is_late_)
+    return m::ReplicationStatus();
+  auto promise = self_->make_response_promise<m::ReplicationStatus>();
+  waiting_.push_back({promise, now() + m::limits::replica_wait_max});
+  wait_timer_->fire_at(waiting_.front().deadline);
+  // A blocking query's response may predate the write, or never come if it changed nothing.
+  if (std::exchange(is_idle_, false)) {
+    ++round_;
+    wait_for(0s);
+  }
+  return promise;
+}
+
+void replicator::release_writes(std::size_t count) {
+  for (; count > 0; --count, waiting_.pop_front())
+    waiting_.front().promise.deliver(m::ReplicationStatus());
+  covered_ = 0;
+  wait_timer_->fire_at(waiting_.empty() ? time_point::max() : waiting_.front().deadline);
+}
+
+void replicator::on_wait_expired() {
+  m::limit_reached<"replica_wait_max">();
+  is_late_ = true;
+  release_writes(waiting_.size());
 }
 
 // -- the cluster ID check -------------------------------------------------------------
@@ -351,6 +396,7 @@ void replicator::on_checked(std::uint64_t source_id, std::uint64_t followed_id) 
   followed_id_ = followed_id;
   if (is_stopped()) {
     lag_.on_failure();
+    release_writes(waiting_.size());
     if (!was_stopped) {
       status_.set_last_error(own_node().unix_now_ns());
       status_.set_last_error_message(stop_reason());
@@ -426,8 +472,8 @@ void replicator::publish() {
   }
 }
 
-void start_replicator(const node_context& node, std::shared_ptr<replicator> logic) {
-  node.own(spawn_state<replicator_state>(node, std::move(logic)));
+replicator_actor spawn_replicator(const node_context& node, std::shared_ptr<replicator> logic) {
+  return spawn_state<replicator_state>(node, std::move(logic));
 }
 
 }  // namespace troupe::actors::replication

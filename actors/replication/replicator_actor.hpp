@@ -17,6 +17,7 @@
 #include <vector>
 
 #include "actors/authorization/own_request.hpp"
+#include "actors/replication/interface.hpp"
 #include "actors/replication/lag_clock.hpp"
 #include "actors/replication/replicators.hpp"
 #include "actors/runtime/actor_base.hpp"
@@ -81,8 +82,9 @@ class replicator {
     request.mutable_context()->set_agent_token(settings_.token());
     return request;
   }
-  // Makes it a blocking query, unless `index` is 0.
-  static void block_after(m::ReadOptions& options, std::uint64_t index);
+  // Makes it a blocking query, unless `index` is 0 or a write waits for this round. Until the
+  // response, such a round may be abandoned without a reset().
+  void block_after(m::ReadOptions& options, std::uint64_t index);
 
   template <class Request, class Then>
   void ask(Request request, Then then) {
@@ -133,6 +135,11 @@ class replicator {
     gauge_metric* stopped;
   };
 
+  struct waiting_write {
+    caf::typed_response_promise<m::ReplicationStatus> promise;
+    time_point deadline;
+  };
+
   // Of a dry run.
   struct pending_items {
     std::size_t count = 0;
@@ -152,6 +159,10 @@ class replicator {
   void note_pending(const m::Command& command);
   void write_more();
   void compare_next_round();
+
+  caf::result<m::ReplicationStatus> on_sync();
+  void release_writes(std::size_t count);
+  void on_wait_expired();
 
   void check_source();
   void read_followed_id(std::uint64_t source_id);
@@ -176,6 +187,12 @@ class replicator {
   // The source's generation and last restore, since reset().
   std::optional<std::pair<std::uint64_t, std::uint64_t>> source_state_;
 
+  std::deque<waiting_write> waiting_;  // oldest first
+  std::size_t covered_ = 0;            // those that arrived before this round began
+  std::optional<timer> wait_timer_;
+  bool is_idle_ = false;  // in the pause after a round, or in a blocking query
+  bool is_late_ = false;  // a wait has expired, and no round has finished since
+
   std::deque<m::Command> writes_;
   std::size_t writes_in_flight_ = 0;
   std::function<void()> on_written_;
@@ -198,6 +215,7 @@ class replicator {
   std::vector<gauge_set> gauges_;
 };
 
-void start_replicator(const node_context& node, std::shared_ptr<replicator> logic);
+// The caller passes it to the node's own() or serve().
+replicator_actor spawn_replicator(const node_context& node, std::shared_ptr<replicator> logic);
 
 }  // namespace troupe::actors::replication

@@ -6,18 +6,12 @@
 #include <optional>
 #include <string>
 
-#include <caf/fwd.hpp>
-
 #include "actors/replication/status_board.hpp"
 #include "actors/runtime/latest.hpp"
 #include "actors/runtime/node_context.hpp"
 #include "messages/cluster/link.pb.h"
 
 namespace troupe::actors::replication {
-
-using replicator_actor = caf::typed_actor<
-    // From the state machine: the local state was replaced.
-    caf::reacts_to<m::ChangeSet>>;
 
 struct replicator_settings {
   std::string source;  // datacenters; one of the two is this server's

@@ -2,6 +2,7 @@
 // them.
 #include <utility>
 
+#include "actors/replication/interface.hpp"
 #include "actors/replication/requests.hpp"
 #include "actors/rpc/request_types.hpp"
 
@@ -12,6 +13,16 @@ bool rule<m::ReplicationStatusQuery>::route(m::ReplicationStatusQuery& request,
   const auto& given = router.needs();
   if (!given.replication_status || (router.own_node().leads && !router.own_node().leads->leads())) {
     router.fail({m::errc::no_leader, "No cluster leader"});
+    return true;
+  }
+  if (request.sync() != m::ReplicationStatusQuery::NONE) {
+    const auto replicator = request.sync() == m::ReplicationStatusQuery::ACLS
+                                ? router.handler<answerer::acl_replicator>()
+                                : router.handler<answerer::entry_replicator>();
+    if (replicator)
+      router.delegate(replicator, std::move(request));
+    else
+      router.response(m::ReplicationStatus());
     return true;
   }
   auto status = given.replication_status();

@@ -45,6 +45,8 @@ enum class answerer : std::uint8_t {
   node_excluder,
   check_coordinator,
   peering,
+  acl_replicator,
+  entry_replicator,
   // The router itself, of whichever node.
   router,
 };

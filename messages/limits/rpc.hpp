@@ -40,4 +40,7 @@ inline constexpr std::size_t link_inbound_max = 16'384;  // a descriptor and 20 
 inline constexpr auto link_inbound_silence_max = 10s;    // no ping for so long: cut off
 inline constexpr std::size_t link_known_servers_max = 4096;
 
+// A secondary's write waits for its replica: up to six round trips to the primary.
+inline constexpr auto replica_wait_max = 3s;
+
 }  // namespace troupe::messages::limits

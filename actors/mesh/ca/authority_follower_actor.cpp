@@ -100,7 +100,7 @@ class authority_follower final : public replicator {
 }  // namespace
 
 void start_authority_follower(const node_context& node, replicator_settings settings) {
-  start_replicator(node, std::make_shared<authority_follower>(std::move(settings)));
+  node.own(spawn_replicator(node, std::make_shared<authority_follower>(std::move(settings))));
 }
 
 }  // namespace troupe::actors::replication

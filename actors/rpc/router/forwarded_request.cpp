@@ -5,6 +5,7 @@
 #include "actors/cluster_view/seen_state.hpp"
 #include "actors/rpc/condition_kinds.hpp"
 #include "actors/rpc/query_ticket.hpp"
+#include "actors/rpc/router/replica_wait.hpp"
 #include "actors/rpc/router/router_actor.hpp"
 #include "actors/rpc/router/server_fault.hpp"
 #include "actors/runtime/cancelled.hpp"
@@ -256,7 +257,7 @@ void forwarded_request::end(caf::message answer) {
   if (rpc_outcomes().has_failures() && !answer.match_elements<caf::error>())
     rpc_outcomes().on_success(request_.type().name(), router_.now());
   router_.ended(ticket_);
-  promise_.deliver(std::move(answer));
+  deliver_when_replicated(router_, request_.content(), std::move(answer), promise_, until_);
 }
 
 void forwarded_request::end(const messages::failure& why) {
