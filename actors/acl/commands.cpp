@@ -36,20 +36,27 @@ bool is_for_all_datacenters(const messages::AclWrite& write, access_control& fac
   }
 }
 
-// An update may repeat the auth method of a token, and omit that of a binding rule. Apply reports a
+// An update may repeat the auth method of a token, and omit its expiration time. Apply reports a
 // missing row.
+m::result<void> complete_token_update(m::AclToken& token, const access_control& rules) {
+  const auto found = read_state(
+      rules, [&](const auto& txn) { return storage::find_acl_token(txn, token.accessor_id()); });
+  if (!found)
+    return found.error();
+  const auto& stored = *found;
+  if (!stored)
+    return {};
+  if (!token.auth_method().empty() && stored->auth_method() != token.auth_method())
+    return m::failure{m::errc::failed, "Cannot change AuthMethod of " + token.accessor_id()};
+  if (token.expiration_time() == 0)
+    token.set_expiration_time_utc_offset(stored->expiration_time_utc_offset());
+  return {};
+}
+
+// An update may omit the auth method of a binding rule.
 m::result<void> check_against_state(m::AclWrite& write, const access_control& rules) {
-  if (const auto& set = write.token_set(); !set.create() && !set.token().auth_method().empty()) {
-    const auto changes = read_state(rules, [&](const auto& txn) {
-      const auto stored = storage::find_acl_token(txn, set.token().accessor_id());
-      return stored && stored->auth_method() != set.token().auth_method();
-    });
-    if (!changes)
-      return changes.error();
-    if (*changes)
-      return m::failure{m::errc::failed,
-                        "Cannot change AuthMethod of " + set.token().accessor_id()};
-  }
+  if (write.has_token_set() && !write.token_set().create())
+    return complete_token_update(*write.mutable_token_set()->mutable_token(), rules);
   if (!write.has_binding_rule_set())
     return {};
   auto& rule = *write.mutable_binding_rule_set()->mutable_rule();

@@ -2,6 +2,7 @@
 
 #include <array>
 #include <chrono>
+#include <cstdlib>
 #include <optional>
 
 #include "messages/go_compat/go_quote.hpp"
@@ -119,16 +120,19 @@ std::optional<std::int64_t> take_offset(time_reader& reader) {
 
 }  // namespace
 
-void append_go_time(std::string& out, std::int64_t unix_ns) {
+void append_go_time(std::string& out, std::int64_t unix_ns, int utc_offset) {
   if (unix_ns == 0) {
     out += zero_time;
     return;
   }
   using namespace std::chrono;
-  const sys_time<nanoseconds> time{nanoseconds{unix_ns}};
+  if (abs(minutes{utc_offset}) >= days{1})  // RFC 3339 cannot express it
+    utc_offset = 0;
+  // In seconds, so that the offset cannot overflow it.
+  const sys_seconds time{floor<seconds>(nanoseconds{unix_ns}) + minutes{utc_offset}};
   const auto day = floor<days>(time);
   const year_month_day date{day};
-  const hh_mm_ss<nanoseconds> clock{time - day};
+  const hh_mm_ss<seconds> clock{time - day};
   append_digits(out, static_cast<unsigned>(static_cast<int>(date.year())), 4);
   out += '-';
   append_digits(out, static_cast<unsigned>(date.month()), 2);
@@ -140,17 +144,24 @@ void append_go_time(std::string& out, std::int64_t unix_ns) {
   append_digits(out, static_cast<unsigned>(clock.minutes().count()), 2);
   out += ':';
   append_digits(out, static_cast<unsigned>(clock.seconds().count()), 2);
-  const auto fraction = static_cast<unsigned>(clock.subseconds().count());
+  const auto fraction = static_cast<unsigned>((unix_ns % second_ns + second_ns) % second_ns);
   if (fraction != 0) {
     out += '.';
     append_digits(out, fraction, 9);
     while (out.back() == '0')
       out.pop_back();
   }
-  out += 'Z';
+  if (utc_offset == 0) {
+    out += 'Z';
+    return;
+  }
+  out += utc_offset < 0 ? '-' : '+';
+  append_digits(out, static_cast<unsigned>(std::abs(utc_offset) / 60), 2);
+  out += ':';
+  append_digits(out, static_cast<unsigned>(std::abs(utc_offset) % 60), 2);
 }
 
-result<std::int64_t> parse_go_time(std::string_view text) {
+result<std::int64_t> parse_go_time(std::string_view text, int* utc_offset) {
   if (text == zero_time)
     return std::int64_t{0};
   time_reader reader{text};
@@ -181,6 +192,8 @@ result<std::int64_t> parse_go_time(std::string_view text) {
     return out_of_range(text, "day");
   if (read[0] < 1678 || read[0] > 2261)
     return out_of_range(text, "year");
+  if (utc_offset != nullptr)
+    *utc_offset = static_cast<int>(*offset_s / 60);
   const auto seconds_of_day = (std::int64_t{read[3]} * 60 + read[4]) * 60 + read[5] - *offset_s;
   const auto days_since_1970 = sys_days{date}.time_since_epoch().count();
   return (std::int64_t{days_since_1970} * 86'400 + seconds_of_day) * second_ns + fraction;

@@ -13,6 +13,7 @@
 #include "messages/go_compat/go_duration.hpp"
 #include "messages/go_compat/go_time.hpp"
 #include "messages/json/json_text.hpp"
+#include "messages/json/utc_offset.hpp"
 #include "messages/text/base64.hpp"
 #include "messages/text/utf8.hpp"
 
@@ -134,7 +135,7 @@ class encoder {
 
   void value(const place& at);
   void number(const place& at);
-  void integer(const field_plan& plan, std::int64_t value);
+  void integer(const place& at, std::int64_t value);
   void text(const field_plan& plan, const std::string& value);
   void nested(const place& at);
   void texts(const Message& wrapper);
@@ -381,8 +382,8 @@ void encoder::number(const place& at) {
           out_, std::int64_t{one ? reflection.GetInt32(message, field)
                                  : reflection.GetRepeatedInt32(message, field, element)});
     case kind::int64:
-      return integer(plan, one ? reflection.GetInt64(message, field)
-                               : reflection.GetRepeatedInt64(message, field, element));
+      return integer(at, one ? reflection.GetInt64(message, field)
+                             : reflection.GetRepeatedInt64(message, field, element));
     case kind::uint32:
       return append_json_number(
           out_, std::uint64_t{one ? reflection.GetUInt32(message, field)
@@ -405,8 +406,8 @@ void encoder::number(const place& at) {
   }
 }
 
-void encoder::integer(const field_plan& plan, std::int64_t value) {
-  switch (plan.notation) {
+void encoder::integer(const place& at, std::int64_t value) {
+  switch (at.plan.notation) {
     case DURATION:
       out_ += '"';
       out_ += to_go_duration(std::chrono::nanoseconds{value});
@@ -414,7 +415,7 @@ void encoder::integer(const field_plan& plan, std::int64_t value) {
       return;
     case TIME:
       out_ += '"';
-      append_go_time(out_, value);
+      append_go_time(out_, value, utc_offset_in(at.message, at.plan.utc_offset));
       out_ += '"';
       return;
     default:

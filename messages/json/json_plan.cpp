@@ -13,6 +13,7 @@
 #include "messages/ensure.hpp"
 #include "messages/json/json_encoder.hpp"
 #include "messages/json/json_text.hpp"
+#include "messages/json/utc_offset.hpp"
 #include "messages/text/ascii.hpp"
 
 namespace troupe::messages::json {
@@ -156,6 +157,7 @@ field_plan plan_field(const FieldDescriptor& field) {
   plan.value_kind = kind_of(field);
   plan.when_empty = options.GetExtension(when_empty);
   plan.notation = options.GetExtension(notation);
+  plan.utc_offset = plan.notation == TIME ? utc_offset_field(field) : nullptr;
   plan.repeated = field.is_repeated() && !field.is_map();
   plan.secret = options.GetExtension(secret);
   plan.in_oneof = field.real_containing_oneof() != nullptr;

@@ -55,6 +55,7 @@ struct field_plan {
   const message_plan* child = nullptr;
   // Of notation TEXT: how the same bytes are written beside it where they are no text: "KeyBytes".
   std::unique_ptr<field_plan> exact;
+  const google::protobuf::FieldDescriptor* utc_offset = nullptr;  // of notation TIME; may be null
   // Of a map: how its values are written. They are fields of the map's entries.
   std::unique_ptr<field_plan> map_value;
 };

@@ -16,6 +16,7 @@
 #include "messages/hcl/field_names.hpp"
 #include "messages/json/extra_keys.hpp"
 #include "messages/json/json_scanner.hpp"
+#include "messages/json/utc_offset.hpp"
 #include "messages/text/base64.hpp"
 
 namespace troupe::messages::json {
@@ -561,14 +562,16 @@ void reader::time(const target& to) {
   if (!starts_text(value) && !is_null(value))
     return fail("Time.UnmarshalJSON: input is not a JSON string");
   std::int64_t unix_ns = 0;
+  int utc_offset = 0;
   if (!is_null(value)) {
     std::string text;
     unquote(value, text);
-    const auto parsed = parse_go_time(text);
+    const auto parsed = parse_go_time(text, &utc_offset);
     if (!parsed)
       return fail(parsed.error());
     unix_ns = *parsed;
   }
+  set_utc_offset(to.message, to.plan.utc_offset, utc_offset);
   if (to.appended)
     to.reflection().AddInt64(&to.message, to.plan.field, unix_ns);
   else

@@ -12,6 +12,7 @@
 #include "messages/catalog/catalog.pb.h"
 #include "messages/go_compat/go_duration.hpp"
 #include "messages/json/json_options.pb.h"
+#include "messages/json/utc_offset.hpp"
 #include "messages/text/utf8.hpp"
 
 namespace troupe::messages::msgpack {
@@ -81,6 +82,14 @@ std::optional<double> real_of(const value& from) {
   return parsed.ec == std::errc() && parsed.ptr == end ? std::optional(number) : std::nullopt;
 }
 
+// Only Go's own binary form has one, in minutes. -1 stands for UTC.
+int utc_offset_of(const value& time) {
+  if (time.bytes.size() != 15 && time.bytes.size() != 16)
+    return 0;
+  const auto minutes = static_cast<std::int16_t>(big_endian(time.bytes.substr(13, 2)));
+  return minutes == -1 ? 0 : minutes;
+}
+
 std::optional<std::uint64_t> integer_of(const value& from, const FieldDescriptor& field) {
   const auto notation = field.options().GetExtension(messages::notation);
   if (notation == messages::TIME) {
@@ -134,6 +143,8 @@ bool set_scalar(const value& from, Message& into, const FieldDescriptor& field) 
     case FieldDescriptor::CPPTYPE_UINT32:
       return store(integer_of(from, field), into, field, &of::SetUInt32, &of::AddUInt32);
     case FieldDescriptor::CPPTYPE_INT64:
+      if (field.options().GetExtension(messages::notation) == messages::TIME)
+        set_utc_offset(into, utc_offset_field(field), utc_offset_of(from));
       return store(integer_of(from, field), into, field, &of::SetInt64, &of::AddInt64);
     case FieldDescriptor::CPPTYPE_UINT64:
       return store(integer_of(from, field), into, field, &of::SetUInt64, &of::AddUInt64);

@@ -155,6 +155,15 @@ def test_a_new_secondary_resolves_tokens_at_consul_and_serves_it_only_with_the_s
     dc2 = clusters(primary=dc1, binary=BINARY, config={"acl": {"enable_token_replication": False, "token_ttl": "2s"}})
     dc2.api("PUT", "kv/shared/a", "1")
     assert_replicates(dc1, dc2)
+    for number in range(5):
+        policy = dc2.api("PUT", "acl/policy", {"Name": f"own-{number}"})
+        assert status(dc2.servers[0], f"acl/policy/{policy['ID']}") == 200
+        dc2.api("DELETE", f"acl/policy/{policy['ID']}")
+        assert status(dc2.servers[0], f"acl/policy/{policy['ID']}") == 404
+        dc2.api("PUT", "config", {"Kind": "service-defaults", "Name": f"own-{number}"})
+        assert status(dc2.servers[0], f"config/service-defaults/own-{number}") == 200
+    expires = time.strftime("%Y-%m-%dT%H:00:00-03:30", time.gmtime())
+    assert dc2.api("PUT", "acl/token", {"ExpirationTime": expires})["ExpirationTime"] == expires
     assert status(dc1.servers[0], "kv/shared/a?dc=dc2") == 500 and has_logged(dc2.servers[0], "-serve-consul-wan")
     for each in (dc1, dc2):
         done = each.servers[0].cli(BINARY, "migrate", "check")

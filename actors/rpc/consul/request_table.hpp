@@ -45,7 +45,7 @@ enum class extra_field : std::uint8_t { keep, drop };
 using extra_field_policy = std::function<extra_field(const FieldDescriptor&)>;
 
 // Go's binary form of a time.
-std::string go_time_bytes(std::int64_t unix_ns);
+std::string go_time_bytes(std::int64_t unix_ns, int utc_offset = 0);
 
 class request_table {
  public:

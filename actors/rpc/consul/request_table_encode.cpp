@@ -7,18 +7,20 @@
 #include "actors/rpc/consul/request_table.hpp"
 #include "messages/catalog/catalog.pb.h"
 #include "messages/json/json_options.pb.h"
+#include "messages/json/utc_offset.hpp"
 
 namespace troupe::actors::consul {
 
-// A version, seconds since year 1, nanoseconds, and -1 for UTC.
-std::string go_time_bytes(std::int64_t unix_ns) {
+// A version, seconds since year 1, nanoseconds, and the offset in minutes, or -1 for UTC.
+std::string go_time_bytes(std::int64_t unix_ns, int utc_offset) {
   constexpr std::int64_t ns_per_s = 1'000'000'000;
   constexpr std::int64_t unix_epoch_s = 62'135'596'800;
   std::array<unsigned char, 15> bytes{1};
   const auto rest = (unix_ns % ns_per_s + ns_per_s) % ns_per_s;
   boost::endian::store_big_s64(&bytes[1], (unix_ns - rest) / ns_per_s + unix_epoch_s);
   boost::endian::store_big_s32(&bytes[9], static_cast<std::int32_t>(rest));
-  boost::endian::store_big_s16(&bytes[13], -1);
+  boost::endian::store_big_s16(&bytes[13],
+                               static_cast<std::int16_t>(utc_offset == 0 ? -1 : utc_offset));
   return {bytes.begin(), bytes.end()};
 }
 
@@ -114,7 +116,9 @@ messages::result<value> request_table::encode_item(const Message& from,
       return get(&of::GetDouble, &of::GetRepeatedDouble);
     case FieldDescriptor::CPPTYPE_INT64:
       if (field.options().GetExtension(messages::notation) == messages::TIME)
-        return value(literal(go_time_bytes(reflection.GetInt64(from, &field))));
+        return value(literal(
+            go_time_bytes(reflection.GetInt64(from, &field),
+                          messages::utc_offset_in(from, messages::utc_offset_field(field)))));
       return get(&of::GetInt64, &of::GetRepeatedInt64);
     case FieldDescriptor::CPPTYPE_ENUM:
       break;

@@ -24,6 +24,17 @@ TEST(go_time, is_written_in_utc_with_no_more_digits_than_it_needs) {
   EXPECT_EQ(written(-1), "1969-12-31T23:59:59.999999999Z");
 }
 
+TEST(go_time, is_written_with_the_offset_that_was_read) {
+  for (const auto* text : {"2027-01-01T00:30:00.5+02:00", "1969-12-31T23:59:59.25-03:30",
+                           "2026-11-22T15:16:02-00:30", "2026-11-22T15:16:02Z"}) {
+    int utc_offset = 1;
+    const auto unix_ns = *parse_go_time(text, &utc_offset);
+    std::string out;
+    append_go_time(out, unix_ns, utc_offset);
+    EXPECT_EQ(out, text);
+  }
+}
+
 TEST(go_time, zero_is_gos_zero_time) {
   EXPECT_EQ(written(0), "0001-01-01T00:00:00Z");
   EXPECT_EQ(*parse_go_time("0001-01-01T00:00:00Z"), 0);

@@ -4,6 +4,7 @@ import hashlib
 import io
 import json
 import pathlib
+import struct
 import subprocess
 import tarfile
 
@@ -278,3 +279,13 @@ def test_the_ca_configuration_is_restored_as_written_without_its_key(server, tmp
     done = run(server, "snapshot restore", write_snapshot(tmp_path / "ca.snap", records))
     assert done.returncode == 0, done.stderr
     assert api(server, "GET", "connect/ca/configuration", token=MANAGEMENT)["Config"] == written
+
+
+@pytest.mark.parametrize(("minutes", "expected"), [(-210, "2098-12-31T20:30:00-03:30"), (-1, "2099-01-01T00:00:00Z")])
+def test_an_expiration_time_is_restored_with_its_offset(server, tmp_path, minutes, expected):
+    seconds_since_year_1 = 62_135_596_800 + 4_070_908_800
+    time = {b"ExpirationTime": struct.pack(">BqIh", 1, seconds_since_year_1, 0, minutes)}
+    records = [(kind, value | time if kind == TOKEN else value) for kind, value in sample_records()]
+    done = run(server, "snapshot restore", write_snapshot(tmp_path / "offset.snap", records))
+    assert done.returncode == 0, done.stderr
+    assert api(server, "GET", "acl/token/self", token=MANAGEMENT)["ExpirationTime"] == expected

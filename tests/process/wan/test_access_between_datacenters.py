@@ -45,6 +45,17 @@ def test_what_is_written_on_either_side_counts_on_both(two):
     assert there.get("/v1/acl/replication").json()["Enabled"] is False
 
 
+def test_an_expiration_time_keeps_its_offset_in_updates_clones_and_replicas(two):
+    there, here = two
+    for time in ("2099-01-01T00:30:00.5+02:00", "2099-12-31T23:00:00-03:30", "2099-01-01T00:00:00Z"):
+        token = made(there, "token", ExpirationTime=time, Description=time)
+        path = f"/v1/acl/token/{token['AccessorID']}"
+        for suffix, body in (("", token), ("", {"Description": time}), ("/clone", {})):
+            assert ask(here, "PUT", path + suffix, ROOT, body).json()["ExpirationTime"] == time
+        replicas = ask(here, "GET", "/v1/acl/tokens", ROOT).json()
+        assert [each["ExpirationTime"] for each in replicas if each["Description"] == time] == [time] * 2
+
+
 def test_a_local_token_stays_where_it_was_made(two):
     there, here = two
     local = made(here, "token", Local=True, Policies=[{"Name": "global-management"}])
