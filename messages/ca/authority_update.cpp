@@ -8,6 +8,7 @@
 #include "messages/ca/authority.hpp"
 #include "messages/ca/lifecycle.hpp"
 #include "messages/ca/parts.hpp"
+#include "messages/ca/written_config.hpp"
 #include "messages/go_compat/go_duration.hpp"
 
 namespace troupe::messages::certificates {
@@ -208,7 +209,12 @@ result<CaUpdate> plan_update(const CaRootSet& active, const CaConfiguration& cur
   wanted = with_defaults(std::move(wanted));
   if (auto known = validate_provider(wanted.provider()); !known)
     return known.error();
-  const auto said = wanted.config();
+  auto said = wanted.config();
+  // A client that writes back what it has read has no key, and imports nothing.
+  const bool repeats_root_cert = said.private_key().empty() && !said.root_cert().empty() &&
+                                 said.root_cert() == written_root_cert(current.written_config());
+  if (repeats_root_cert)
+    said.clear_root_cert();
   auto settings = said;
   if (settings.private_key_type().empty())
     settings.set_private_key_type("ec");
@@ -224,6 +230,8 @@ result<CaUpdate> plan_update(const CaRootSet& active, const CaConfiguration& cur
     const auto linked = put_in_place(*std::move(next), active, current, now_ns, update);
     if (!linked && !wanted.force_without_cross_signing())
       return linked.error();
+    if (repeats_root_cert)
+      wanted.set_written_config(without_root_cert(wanted.written_config()));
   }
   wanted.mutable_config()->clear_private_key();
   wanted.mutable_config()->clear_root_cert();

@@ -3,14 +3,17 @@
 
 #include <string>
 
-namespace google::protobuf {
-class Struct;
-}
+#include <google/protobuf/struct.pb.h>
 
 namespace troupe::messages::certificates {
 
 // The value for CaConfiguration.written_config. It omits whatever may hold a secret: the private
-// key, the PEM bundle that comes with it, and unknown keys, such as another provider's credentials.
+// key, a RootCert with anything but certificates, and an unknown key unless it is empty or a
+// boolean.
 std::string written_config(const google::protobuf::Struct& config);
+
+// The RootCert in such a value; empty: none.
+std::string written_root_cert(const std::string& written);
+std::string without_root_cert(const std::string& written);
 
 }  // namespace troupe::messages::certificates

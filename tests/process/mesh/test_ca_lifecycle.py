@@ -47,16 +47,24 @@ def test_the_configuration_is_read_back_as_written_without_secrets(agents, tmp_p
         {"LeafCertTTL": "24h", "IntermediateCertTTL": "8760h"},
         {"leafcertttl": "90m", "RotationPeriod": "2160h", "CSRMaxPerSecond": "7", "CSRMaxConcurrent": 0},
         {"LeafCertTTL": 7200 * 10**9, "PrivateKey": "", "RootCert": None},
+        {"leaf_cert_ttl": "2h", "SkipValidate": "false", "Unknown": True, "Token": ""},
         {},
     ):
         assert read_back(config) == config
 
     ca = make_ca(tmp_path, "own", *EC)
-    secrets = {"privateKEY": ca["PrivateKey"], "RootCert": ca["RootCert"], "private_key": ca["PrivateKey"], "Token": "of Vault"}
-    assert read_back({"LeafCertTTL": "120m", **secrets}) == {"LeafCertTTL": "120m"}
+    secrets = {"privateKEY": ca["PrivateKey"], "private_key": ca["PrivateKey"], "Token": "of Vault", "PIN": 1234, "Auth": {"a": "b"}}
+    for bundle in (ca["RootCert"] + ca["PrivateKey"], "password: secret\n" + ca["RootCert"]):
+        assert read_back({"LeafCertTTL": "120m", "RootCert": bundle, **secrets}) == {"LeafCertTTL": "120m"}
+    public = {"LeafCertTTL": "120m", "RootCert": ca["RootCert"]}
+    assert read_back(public | secrets) == public
+    assert read_back(public) == public, "what was read can be written back"
     assert active(server)["RootCert"] == ca["RootCert"]
     assert server.put(CONFIGURATION, {"Config": {"LeafCertTTL": "1s"}}).status == 500
-    assert server.get(CONFIGURATION).json()["Config"] == {"LeafCertTTL": "120m"}
+    assert server.get(CONFIGURATION).json()["Config"] == public
+
+    assert read_back(public | {"PrivateKeyBits": 384}) == {"LeafCertTTL": "120m", "PrivateKeyBits": 384}
+    assert active(server)["RootCert"] != ca["RootCert"]
 
 
 @pytest.mark.no_sanitizer("preloads libfaketime")
