@@ -4,6 +4,7 @@
 #include <chrono>
 #include <string_view>
 
+#include "actors/acl/merge_identities.hpp"
 #include "messages/acl/built_in.hpp"
 #include "messages/acl/rules.hpp"
 #include "messages/auth/method_config.hpp"
@@ -69,7 +70,8 @@ result<void> check_link_count(int links, const std::string& holder, const std::s
 
 // Of a token or a role, which `where` names.
 template <class Holder>
-result<void> check_identities(const Holder& holder, const std::string& where) {
+result<void> settle_identities(Holder& holder, const std::string& where) {
+  merge_identities(holder);
   if (holder.service_identities_size() + holder.node_identities_size() +
           holder.templated_policies_size() >
       acl_identities_max) {
@@ -137,7 +139,7 @@ result<void> settle_token(messages::AclTokenSet& set, const std::function<std::s
                                    "policies and roles");
       !good)
     return good;
-  if (auto good = check_identities(token, "token"); !good)
+  if (auto good = settle_identities(token, "token"); !good)
     return good;
   if (!set.create()) {
     if (token.expiration_ttl() != 0)
@@ -196,7 +198,7 @@ result<void> settle_role(messages::AclRoleSet& set, const std::function<std::str
     role.set_id(new_id());
   if (auto good = check_link_count(role.policies_size(), "role", "policies"); !good)
     return good;
-  return check_identities(role, "role");
+  return settle_identities(role, "role");
 }
 
 result<void> settle_auth_method(messages::AclAuthMethod& method) {
@@ -276,7 +278,9 @@ result<void> settle_acl(messages::AclWrite& write, const std::function<std::stri
     case messages::AclWrite::kRoleSet:
       return settle_role(*write.mutable_role_set(), new_id);
     case messages::AclWrite::kAuthMethodSet:
-      return settle_auth_method(*write.mutable_auth_method_set()->mutable_method());
+      return keeps_stored_type(write.auth_method_set())
+                 ? result<void>()
+                 : settle_auth_method(*write.mutable_auth_method_set()->mutable_method());
     case messages::AclWrite::kBindingRuleSet:
       return settle_binding_rule(*write.mutable_binding_rule_set(), new_id);
     default:

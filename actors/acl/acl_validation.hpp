@@ -11,6 +11,11 @@
 
 namespace troupe::actors::router {
 
+// Such an update is not validated: settle it again with the stored type.
+inline bool keeps_stored_type(const messages::AclAuthMethodSet& set) {
+  return !set.create() && set.method().type().empty();
+}
+
 // `new_id`: a UUID that nobody guesses.
 messages::result<void> settle_acl(messages::AclWrite& write,
                                   const std::function<std::string()>& new_id, std::int64_t now_ns);

@@ -2,6 +2,7 @@
 
 #include <utility>
 
+#include "actors/acl/acl_validation.hpp"
 #include "actors/rpc/router/router_actor.hpp"
 #include "actors/rpc/stored_rows.hpp"
 #include "messages/command.pb.h"
@@ -21,10 +22,17 @@ m::result<void> resolve_auth_method(m::Propose& request, const access_control& c
   if (!found)
     return found.error();
   const auto& stored = *found;
+  const bool needs_type = write.has_auth_method_set() && keeps_stored_type(write.auth_method_set());
+  if (!stored && needs_type)
+    return m::failure{m::errc::failed, "cannot find auth method with name \"" + name + "\""};
   if (!stored)
     return {};
   // The lookup ignores case, but binding rules and tokens refer to the stored spelling.
   name = stored->name();
+  if (needs_type) {
+    write.mutable_auth_method_set()->mutable_method()->set_type(stored->type());
+    return settle_acl(write, {}, 0);
+  }
   if (!write.auth_method_set().create())
     return {};
   if (write.auth_method_set().method().type() != stored->type())

@@ -111,6 +111,23 @@ def test_creating_a_method_again_cannot_change_its_type(server, key, provider):
     assert 'already exists with Type "jwt"' in refusal(server, config, "kubernetes", Name=method(server, static(key)).name)
 
 
+def test_an_update_without_a_type_is_validated_by_the_stored_one(server, key):
+    path = f"/v1/acl/auth-method/{method(server, static(key)).name}"
+    assert ask(server, "PUT", path, ROOT, {"Config": static(key, BoundIssuer="us")}).json()["Type"] == "jwt"
+    assert "Invalid Auth Method" in ask(server, "PUT", path, ROOT, {"Config": {}}).text
+    assert ask(server, "GET", path, ROOT).json()["Config"]["BoundIssuer"] == "us"
+    assert "cannot find auth method" in ask(server, "PUT", path + "-missing", ROOT, {"Config": static(key)}).text
+
+
+def test_overlapping_rules_bind_an_identity_once(server, key):
+    twice = method(server, static(key))
+    for kind in ("service", "node", "node"):
+        assert twice.add_rule(BindType=kind).status == 200
+    token = server.request("POST", "/v1/acl/login", {"AuthMethod": twice.name, "BearerToken": key.sign()}).json()
+    assert token["ServiceIdentities"] == [{"ServiceName": "web"}]
+    assert token["NodeIdentities"] == [{"NodeName": "web", "Datacenter": "dc1"}]
+
+
 def test_concurrent_creations_of_a_method_all_succeed(server, key):
     names = [f"concurrent-{each // 8}" for each in range(64)]
     with concurrent.futures.ThreadPoolExecutor(8) as pool:
