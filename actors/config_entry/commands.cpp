@@ -13,15 +13,18 @@
 #include "actors/rpc/router/router_actor.hpp"
 #include "actors/rpc/router/settling.hpp"
 #include "actors/runtime/errors.hpp"
+#include "messages/cluster/feature_level.hpp"
 #include "messages/command.pb.h"
 #include "messages/config_entry/definition.hpp"
 #include "messages/config_entry/entry_rules.hpp"
 #include "messages/config_entry/kinds.hpp"
 #include "messages/config_entry/kinds/jwt_provider.hpp"
 #include "messages/config_entry/kinds/service_intentions.hpp"
+#include "messages/config_entry/kinds/service_splitter.hpp"
 #include "messages/error_reason.hpp"
 #include "messages/extensions/extension.hpp"
 #include "messages/limit_reached.hpp"
+#include "messages/version.hpp"
 
 namespace troupe::actors {
 
@@ -74,27 +77,38 @@ bool is_servers_own_write(const m::RequestContext& context) {
   return !context.token_only() && (context.this_node() || context.other_node().server());
 }
 
-// What releases before 0.12.0 refuse to store; empty: nothing.
-std::string newer_setting_in(const m::ConfigEntry& entry) {
+// What earlier releases refuse to store.
+struct newer_setting {
+  std::string what;  // empty: nothing
+  const char* release = "0.12.0";
+  unsigned feature_level = m::feature_level_of_0_12_0;
+};
+
+newer_setting newer_setting_in(const m::ConfigEntry& entry) {
+  if (m::config_entries::repeats_destination(entry.service_splitter()))
+    return {"two splits with the same destination", "0.14.0", m::feature_level_of_0_14_0};
   for (const auto& written : entry.has_proxy_defaults()
                                  ? entry.proxy_defaults().envoy_extensions()
                                  : entry.service_defaults().envoy_extensions()) {
     if (m::extensions::read_extension(written).is_guard)
-      return "this " + written.name() + " extension";
+      return {"this " + written.name() + " extension"};
   }
-  return entry.service_resolver().request_timeout() < 0 ? "a negative RequestTimeout" : "";
+  return {entry.service_resolver().request_timeout() < 0 ? "a negative RequestTimeout" : ""};
 }
 
 // An older secondary would run the service without the entry. It also fails each round of
 // replication there, which holds back other entries.
 m::result<void> check_replicable(const m::ConfigEntry& entry, const router::other_servers& others) {
-  const auto server = others.older_server ? others.older_server() : "";
-  const auto setting = server.empty() ? "" : newer_setting_in(entry);
-  if (setting.empty())
+  if (!others.older_server || others.older_server(m::log_vocabulary).empty())
+    return {};
+  const auto setting = newer_setting_in(entry);
+  const auto server = others.older_server(setting.feature_level);
+  if (setting.what.empty() || server.empty())
     return {};
   return m::failure{m::errc::conflict,
-                    "server " + server + " runs a version before 0.12.0, which cannot replicate " +
-                        setting + ": upgrade the servers of all datacenters first",
+                    "server " + server + " runs a version before " + setting.release +
+                        ", which cannot replicate " + setting.what +
+                        ": upgrade the servers of all datacenters first",
                     m::error_reason::servers_not_upgraded};
 }
 

@@ -73,6 +73,11 @@ const datacenter_servers* federation::find(const std::string& name) const {
   return found == datacenters.end() ? nullptr : &*found;
 }
 
+std::string federation::older_server(unsigned level) const {
+  const auto oldest = server_by_level.begin();
+  return oldest != server_by_level.end() && oldest->first < level ? oldest->second : "";
+}
+
 federation read_federation(const seen_pools& seen) {
   federation made;
   const auto away = distances_from(seen.node + "." + seen.datacenter, seen.coordinates);
@@ -81,9 +86,11 @@ federation read_federation(const seen_pools& seen) {
     const auto tags = messages::read_server_tags(member);
     if (!tags || !is_there(member))
       continue;
-    if (tags->datacenter != seen.datacenter && !messages::runs_consul(member) &&
-        !member.tags().contains(messages::feature_level_tag))
-      made.older_server = member.name();
+    if (tags->datacenter != seen.datacenter && !messages::runs_consul(member)) {
+      const unsigned level =
+          messages::number_in_tag(member, messages::feature_level_tag).value_or(0);
+      made.server_by_level[level] = member.name();
+    }
     const auto known = away.find(member.name());
     by_datacenter[tags->datacenter].push_back(
         {tags->id, known == away.end() ? std::nullopt : std::optional(known->second),

@@ -3,6 +3,7 @@
 #pragma once
 
 #include <chrono>
+#include <map>
 #include <optional>
 #include <string>
 #include <vector>
@@ -31,11 +32,14 @@ struct datacenter_servers {
 
 struct federation {
   std::vector<datacenter_servers> datacenters;  // this one, then nearest first
-  std::string older_server = {};  // one of another datacenter that predates 0.12.0; empty: none
+  // A server of another datacenter for each feature level that some have; 0 before 0.12.0.
+  std::map<unsigned, std::string> server_by_level = {};
   std::vector<std::string> unseen = {};  // known before this server's restart, and not since
 
   // Null: nobody has heard of it.
   const datacenter_servers* find(const std::string& name) const;
+  // One of another datacenter that lacks this feature level; empty: none.
+  std::string older_server(unsigned level) const;
 };
 
 federation read_federation(const seen_pools& seen);

@@ -13,8 +13,9 @@ namespace troupe::messages {
 // That of 0.11.0. Levels up to it need no finalization: they are used once all servers have them.
 inline constexpr unsigned compatible_feature_level = 7;
 
-// The last one of 0.12.0.
+// The last ones of these releases.
 inline constexpr unsigned feature_level_of_0_12_0 = 8;
+inline constexpr unsigned feature_level_of_0_14_0 = 10;
 
 // Gossip tags since 0.12.0. Only servers have the second.
 inline constexpr auto troupe_version_tag = "troupe_version";

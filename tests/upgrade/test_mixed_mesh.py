@@ -56,6 +56,17 @@ def check_replicates(primary, secondary, *entries):
         eventually(lambda each=each: read(secondary, f"/v1/config/{each['Kind']}/{each['Name']}"), "the replica")
 
 
+def test_a_repeated_split_destination_waits_for_the_upgrade_of_a_secondary(agents):
+    primary = site(agents, "dc1").server()
+    config = {"primary_datacenter": "dc1", "retry_join_wan": [wan_address(primary)]}
+    secondary = site(agents, "dc2").server(config=config, binary=str(old_agent("0.13.0")))
+    check_replicates(primary, secondary, {"Kind": "service-defaults", "Name": "web", "Protocol": "http"})
+    canary = {"Kind": "service-splitter", "Name": "web", "Splits": [{"Weight": 90}, {"Weight": 10, "RequestHeaders": {"Set": {"a": "1"}}}]}
+    assert "dc2-s1.dc2" in refusal(primary, "/v1/config", "servers_not_upgraded", canary)
+    switch(secondary, BINARY)
+    check_replicates(primary, secondary, canary)
+
+
 @pytest.mark.parametrize("release", BEFORE_LEVEL_8)
 def test_entries_that_an_older_secondary_cannot_replicate_wait_for_its_upgrade(agents, release):
     primary = wait_for_ca(site(agents, "dc1").server(config=DENY))

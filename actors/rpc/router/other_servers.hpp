@@ -27,7 +27,7 @@ struct other_servers {
   std::function<std::vector<std::string>()> datacenters;
   // The same, and then those that this server has not reached since its restart.
   std::function<std::vector<std::string>()> expected_datacenters = {};
-  std::function<std::string()> older_server = {};  // as wan::federation has it
+  std::function<std::string(unsigned level)> older_server = {};  // as wan::federation has it
 
   std::function<std::size_t()> pool_members = {};  // of a client agent's gossip pool
 };

@@ -107,7 +107,9 @@ actors::router::other_servers rpc_actors::other_servers() const {
     names.insert(names.end(), all->unseen.begin(), all->unseen.end());
     return names;
   };
-  others.older_server = [known = view.datacenters] { return known->load()->older_server; };
+  others.older_server = [known = view.datacenters](unsigned level) {
+    return known->load()->older_server(level);
+  };
   return others;
 }
 

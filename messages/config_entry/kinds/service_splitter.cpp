@@ -1,5 +1,7 @@
 #include "messages/config_entry/kinds/service_splitter.hpp"
 
+#include <algorithm>
+#include <array>
 #include <cmath>
 #include <set>
 #include <utility>
@@ -25,6 +27,14 @@ float rounded_weight(float weight) {
   return hundredths == 0 ? 0 : hundredths / 100;  // never -0
 }
 
+bool repeats_destination(const ServiceSplitter& entry) {
+  std::set<std::pair<std::string, std::string>> seen;
+  return !std::ranges::all_of(entry.splits(), [&](const auto& split) {
+    const auto& service = split.service().empty() ? entry.name() : split.service();
+    return seen.emplace(folded(service), split.service_subset()).second;
+  });
+}
+
 void kind_traits<ServiceSplitter>::normalize(ServiceSplitter& entry) {
   for (auto& split : *entry.mutable_splits())
     split.set_weight(rounded_weight(split.weight()));
@@ -35,12 +45,14 @@ std::string kind_traits<ServiceSplitter>::validate(const ServiceSplitter& entry)
     return "Name is required";
   if (entry.splits().empty())
     return "no splits configured";
-  std::set<std::pair<std::string, std::string>> seen;
+  std::set<std::array<std::string, 4>> seen;
   double hundredths = 0;
   for (int i = 0; i < entry.splits_size(); ++i) {
     const auto& split = entry.splits(i);
     const auto& service = split.service().empty() ? entry.name() : split.service();
-    if (!seen.emplace(folded(service), split.service_subset()).second)
+    if (!split.has_request_headers() && !split.has_response_headers() &&
+        !seen.insert({service, split.service_subset(), split.namespace_(), split.partition()})
+             .second)
       return fmt::format(
           "split destination occurs more than once: service={}, subset={}, namespace={}, "
           "partition={}",

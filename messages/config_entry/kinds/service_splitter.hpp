@@ -13,6 +13,9 @@ namespace troupe::messages::config_entries {
 // To the nearest 0.01 percent.
 float rounded_weight(float weight);
 
+// Whether two splits have the same destination, ignoring case. Releases before 0.14.0 refuse that.
+bool repeats_destination(const ServiceSplitter& entry);
+
 template <>
 struct kind_traits<ServiceSplitter> {
   static constexpr const char* name = "service-splitter";

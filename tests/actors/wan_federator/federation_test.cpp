@@ -59,9 +59,10 @@ TEST_F(seen_pools_test, name_an_older_server_of_another_datacenter_until_it_has_
   add(seen_.wan, "left.dc2", "dc2", Member::LEFT);
   (*add(seen_.wan, "new.dc2", "dc2").mutable_tags())["troupe_level"] = "8";
   (*add(seen_.wan, "consul.dc3", "dc3").mutable_tags())["build"] = "1.14.11:c0c5688c";
-  EXPECT_EQ(read_federation(seen_).older_server, "");
+  EXPECT_EQ(read_federation(seen_).older_server(8), "");
+  EXPECT_EQ(read_federation(seen_).older_server(9), "new.dc2");
   add(seen_.wan, "old.dc2", "dc2", Member::FAILED);
-  EXPECT_EQ(read_federation(seen_).older_server, "old.dc2");
+  EXPECT_EQ(read_federation(seen_).older_server(8), "old.dc2");
 }
 
 TEST_F(seen_pools_test, list_a_datacenters_servers_that_live_nearest_first) {

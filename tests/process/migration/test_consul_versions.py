@@ -4,6 +4,8 @@ import datetime
 import json
 import subprocess
 
+import pytest
+
 from support.access import DENY, ROOT, ask, made, token_for
 from support.agent import BINARY, wait_for
 
@@ -35,6 +37,35 @@ def test_a_token_can_live_for_years(agents):
     for body, cause in (({"ExpirationTTL": "2562047h"}, "more than"), ({"ExpirationTime": "1680-01-01T00:00:00Z"}, "less than")):
         response = ask(agent, "PUT", "/v1/acl/token", ROOT, body)
         assert response.status == 500 and cause in response.text
+
+
+@pytest.mark.parametrize("kind", ["token", "role"])
+def test_repeated_identities_are_merged_in_the_order_given(agents, kind):
+    def services(*rows):
+        return [{"ServiceName": name} | ({"Datacenters": list(where)} if where else {}) for name, *where in rows]
+
+    nodes = [{"NodeName": "n", "Datacenter": where} for where in ("dc2", "dc1")]
+    templates = [{"TemplateName": "builtin/service", "TemplateVariables": {"Name": name}} for name in ("b", "a")]
+    repeated = services(("web", "z", "b"), ("db", "x"), ("web", "b", "a"), ("db",), ("api",), ("api", "x"), ("db", "y"))
+    body = {"Name": "twice", "ServiceIdentities": repeated, "NodeIdentities": nodes * 2, "TemplatedPolicies": templates * 2}
+    agent = start_with_acls(agents)
+    created = made(agent, kind, **body)
+    updated = ask(agent, "PUT", f"/v1/acl/{kind}/{created.get('ID') or created['AccessorID']}", ROOT, body).json()
+    for row in (created, updated):
+        assert row["ServiceIdentities"] == services(("web", "z", "b", "a"), ("db",), ("api",))
+        assert (row["NodeIdentities"], row["TemplatedPolicies"]) == (nodes, templates)
+
+
+def test_splits_with_headers_may_share_a_destination(agents):
+    agent = agents()
+    assert agent.put("/v1/config", {"Kind": "service-defaults", "Name": "web", "Protocol": "http"}).status == 200
+    splitter = {"Kind": "service-splitter", "Name": "web"}
+    for headers in ("RequestHeaders", "ResponseHeaders"):
+        response = agent.put("/v1/config", splitter | {"Splits": [{"Weight": 90}, {"Weight": 10, headers: {"Set": {"x-canary": "1"}}}]})
+        assert response.status == 200, response.text
+        chain = agent.get("/v1/discovery-chain/web").json()["Chain"]
+        assert [each["Weight"] for each in chain["Nodes"][chain["StartNode"]]["Splits"]] == [90, 10]
+    assert "more than once" in agent.put("/v1/config", splitter | {"Splits": [{"Weight": 90}, {"Weight": 10, "Service": "web"}]}).text
 
 
 def test_the_tokens_of_a_service_include_those_with_its_templated_policy(agents):
