@@ -18,7 +18,7 @@ class instance:
         threading.Thread(target=self.server.serve_forever, daemon=True).start()
         check = {"HTTP": f"http://{address}:{self.port}/health", "Interval": "1s", "Status": "passing"}
         body = {"ID": name, "Name": service, "Address": address, "Port": self.port, "Check": check, **more}
-        self.token = token_for(agent, f'service "{service}" {{ policy = "write" }}')["SecretID"]
+        self.token = token_for(agent, f'service_prefix "{service}" {{ policy = "write" }}')["SecretID"]
         answer = ask(agent, "PUT", "/v1/agent/service/register", self.token, body)
         assert answer.status == 200, answer.text
 

@@ -23,6 +23,18 @@ key_prefix "app/" { policy = "read" }
 node_prefix "" { policy = "read" }
 service "web" { policy = "read" }
 """
+RABBITMQ = """
+key_prefix "rabbitmq/" { policy = "write" }
+node_prefix "" { policy = "read" }
+service "rabbitmq" { policy = "write" }
+session "n1" { policy = "write" }
+"""
+# Its leaf certificate needs service:write.
+TRAEFIK = """
+node_prefix "" { policy = "read" }
+service_prefix "" { policy = "read" }
+service "traefik" { policy = "write" }
+"""
 SPRING_CONFIG = """
 key_prefix "config/application" { policy = "read" }
 key_prefix "config/greeter" { policy = "read" }

@@ -11,6 +11,8 @@ import tempfile
 
 import pytest
 
+from runner.paths import BUILD
+
 # Where Debian has them, whatever the caller's PATH.
 FOLDERS = ["/usr/sbin", *sorted(map(str, pathlib.Path("/usr/lib/postgresql").glob("*/bin")), reverse=True)]
 
@@ -21,6 +23,12 @@ def find(name):
     """Its path; the test is skipped if there is none."""
     found = shutil.which(name, path=os.pathsep.join([os.environ.get("PATH", ""), *FOLDERS]))
     return found or pytest.skip(f"{name} is not installed (tests/run --only plugged installs it)")
+
+
+def from_conda_forge(folder, name):
+    """The path of a program that runner/prepare installs; the test is skipped if there is none."""
+    path = BUILD / folder / "bin" / name
+    return path if path.exists() else pytest.skip(f"put micromamba on PATH for tests/run to install {name}")
 
 
 class program:
@@ -45,9 +53,9 @@ class program:
         self._own(path)
         return path
 
-    def start(self, *arguments):
+    def start(self, *arguments, **variables):
         who = {"user": self.user, "group": pwd.getpwnam(self.user).pw_gid, "extra_groups": []} if self.user else {}
-        environment = {**os.environ, "HOME": str(self.home)}
+        environment = {**os.environ, "HOME": str(self.home), **variables}
         with open(self.home / "log", "ab") as log:
             self.process = subprocess.Popen(
                 [self.path, *map(str, arguments)],

@@ -61,10 +61,13 @@ def preparations():
         prepare("kubernetes", locks=("micromamba",)),
         prepare("seaweedfs", locks=("micromamba",)),
         prepare("vault", locks=("micromamba",)),
+        prepare("opentofu", locks=("micromamba",)),
+        prepare("integrations", locks=("micromamba",)),
         prepare("go_compiler", needs=("prepare python",)),
         prepare("official", needs=("prepare go_compiler",), **compiles),
         prepare("plugged", needs=("prepare go_compiler", "install plugged packages"), **compiles),
         prepare("go", needs=("prepare go_compiler",), **compiles),
+        prepare("vitess", needs=("prepare go_compiler",), **compiles),
     ]
 
 

@@ -17,6 +17,7 @@ RELEASE = [
     *UPGRADES,
     "previous",
     "consul",
+    "integrations",
     "full-size",
     "full-tidy",
     "seeds",
@@ -49,6 +50,7 @@ PARALLEL_LIVES = 8
 SIMULATED_CLUSTERS = 5000
 SIMULATED_REQUEST_RUNS = 2000
 SIMULATE_REQUESTS = BUILD / "tests/simulation/requests/simulate_requests"
+INTEGRATIONS = TESTS / "plugged/release"
 
 PROGRAMS = (*AGENT_AND_PYTHON, "build test_programs")
 LINTERS = "install lint packages"
@@ -91,7 +93,7 @@ def default_jobs(slots):
     official = ["python3", TESTS / "clients/official/run.py", os.environ["TROUPE"], f"--jobs={quarter}"]
     go = ["go", "test", "-C", TESTS / "clients/go", "-v", "-count=1", "./..."]
     plugged_path = f"{BUILD / 'plugged'}:{os.environ['PATH']}"
-    plugged = {"needs": (*AGENT_AND_PYTHON, "prepare plugged", "prepare vault"), "environment": {"PATH": plugged_path}}
+    plugged = {"needs": (*AGENT_AND_PYTHON, "prepare plugged", "prepare vault", "prepare opentofu"), "environment": {"PATH": plugged_path}}
     return [
         Pytest(**process, options=early, workers=half, slots=half, timeout=300, needs=(*AGENT_AND_PYTHON, *servers)),
         unit(min(CORES, quarter)),
@@ -100,7 +102,7 @@ def default_jobs(slots):
         lives("lifecycle", "-m", "not consul"),
         Pytest(section="sweeps", arguments=[TESTS / "sweeps"], options=not_alone, timeout=900),
         Pytest(section="under-consul", arguments=[TESTS / "under_consul"], options=not_alone, timeout=300),
-        Pytest(section="plugged", arguments=[TESTS / "plugged"], timeout=900, **plugged),
+        Pytest(section="plugged", arguments=[TESTS / "plugged"], options=(f"--ignore={INTEGRATIONS}",), timeout=900, **plugged),
         Pytest(section="process", detail="SEALED=1", arguments=process_files(SECURED), environment={"SEALED": "1"}),
         Pytest(section="process", detail="programs", arguments=late, options=not_alone, timeout=300, needs=PROGRAMS, locks=("load",)),
         Pytest(section="runner", arguments=[TESTS / "runner"]),
@@ -183,11 +185,13 @@ def release_jobs(slots, seed):
     go_tests = (*PROGRAMS, "prepare official")
     with_consul = [file for file in marked_files("consul") if file.parent.name != "lifecycle"]
     image_tools = (*AGENT_AND_PYTHON, "prepare kubernetes", "install buildah")
+    integrations = (*AGENT_AND_PYTHON, "prepare integrations", "prepare vitess")
     return [
         *(part(f"upgrade-{old}", "upgrade", old, timeout=600, needs=(*AGENT_AND_PYTHON, f"build {old}")) for old in RELEASES),
         *previous_jobs(slots),
         Pytest(section="consul", arguments=with_consul, options=("-m", "consul"), timeout=1800, alone=True, needs=go_tests),
         lives("consul", "-m", "consul", detail="lives", alone=True),
+        Pytest(section="integrations", arguments=[INTEGRATIONS], timeout=900, needs=integrations),
         *full_size_jobs(),
         Job(section="full-tidy", arguments=[TESTS / "tidy/clang_tidy", BUILD, "--new"], idle=True, **AFTER_BUILDS),
         *seeded_jobs(seed),
