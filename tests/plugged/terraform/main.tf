@@ -271,7 +271,7 @@ resource "consul_certificate_authority" "this" {
   config_json = jsonencode({
     LeafCertTTL         = "${24 * var.step}h"
     IntermediateCertTTL = "8760h"
-    RotationPeriod      = "2160h" # obsolete, so troupe only stores it
+    DisableCrossSigning = false # unknown to troupe, which must still return it
   })
 }
 
