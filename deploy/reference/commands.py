@@ -19,11 +19,16 @@ INTRODUCTION = f"""# Command reference
 
 `troupe COMMAND -h` and `man troupe` show the same text. The program also works under the name `consul`.
 
-Options come before arguments, as `-name=value`, `-name value` or `--name=value`. A boolean option takes no value, or
-`=false`. An option with no stated default is off or unset. The exit code is 0 on success, 1 on an error and 127 for an
-unknown command, unless a command says otherwise.
+Write options as `-name=value`, `-name value` or `--name=value`. A boolean option takes no value, or `=false`. An option with
+no stated default is off or unset. The exit code is 0 on success, 1 on an error and 127 for an unknown command, unless a
+command says otherwise.
 
-`troupe -autocomplete-install` sets up completion for bash, zsh and fish; `troupe -autocomplete-uninstall` removes it."""
+Options may follow arguments, up to a `--`. They must come first where an argument is free text: `DATA`, `PAYLOAD`, `COMMAND`,
+`CHILD` or `HANDLER`. A command that writes refuses a surplus word, such as the rest of an unquoted value or the `false` of
+`-name false`. Most listings warn of it and continue.
+
+`troupe -autocomplete-install` sets up completion for bash, zsh and fish; `troupe -autocomplete-uninstall` removes it. Keys and
+services come from the agent, which has one second to respond. Only names of ASCII letters, digits and `-_./:=@+,` are offered."""
 
 Row = dict[str, Any]
 

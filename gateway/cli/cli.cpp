@@ -28,32 +28,36 @@ bool asks_for_help(const std::string& word) {
   return is_flag(word, "h") || is_flag(word, "help");
 }
 
-// Why there is no command of these words; empty if there is none of them. `group` are the first
-// ones.
+// `group` are the words before it.
 std::string unknown_word(const std::vector<command>& commands, const std::string& group,
-                         const std::vector<std::string>& behind) {
-  if (behind.empty())
-    return {};
+                         const std::string& word, std::string_view program) {
   const auto prefix = group.empty() ? "" : group + ' ';
-  const auto meant = messages::nearest_word(behind.front(), words_behind(commands, group));
-  return fmt::format("\nUnknown command {}{}\n", messages::go_quote(prefix + behind.front()),
-                     meant.empty() ? "" : fmt::format("; did you mean \"{}{}\"?", prefix, meant));
+  const auto meant = messages::nearest_word(word, words_behind(commands, group));
+  return fmt::format("Unknown command {}{}\n", messages::go_quote(prefix + word),
+                     meant.empty() ? fmt::format("\nSee `{} {}-help`.", program, prefix)
+                                   : fmt::format("; did you mean \"{}{}\"?", prefix, meant));
 }
 
 }  // namespace
 
 int run(const std::vector<std::string>& args, std::vector<command> own, const terminal& with) {
-  if (!args.empty() && (is_flag(args[0], "v") || is_flag(args[0], "version")))
-    return run({"version"}, std::move(own), with);
+  if (!args.empty() && (is_flag(args[0], "v") || is_flag(args[0], "version"))) {
+    auto words = args;
+    words[0] = "--";  // as in Consul, the flags of `version` have no effect here
+    words.insert(words.begin(), "version");
+    return run(words, std::move(own), with);
+  }
   if (args.size() > 1 && asks_for_help(args[0])) {  // the start script of Consul's image asks so
     auto words = args;
     words[0] = "help";
     return run(words, std::move(own), with);
   }
-  if (!args.empty() && is_flag(args[0], "autocomplete-install"))
-    return set_up_completion(with);
-  if (!args.empty() && is_flag(args[0], "autocomplete-uninstall"))
-    return take_completion_away(with);
+  if (!args.empty() &&
+      (is_flag(args[0], "autocomplete-install") || is_flag(args[0], "autocomplete-uninstall"))) {
+    if (args.size() > 1)
+      with.err(fmt::format("Warning: ignoring the words after {}\n", args[0]));
+    return args[0].ends_with("uninstall") ? take_completion_away(with) : set_up_completion(with);
+  }
   const auto commands = all_commands(std::move(own));
   const auto found = find_command(commands, args);
   const std::vector<std::string> behind(args.begin() + static_cast<std::ptrdiff_t>(found.words),
@@ -71,7 +75,8 @@ int run(const std::vector<std::string>& args, std::vector<command> own, const te
     with.out(help);
     return 0;
   }
-  with.err(help + unknown_word(commands, found.name, behind));
+  with.err(behind.empty() ? help
+                          : unknown_word(commands, found.name, behind.front(), with.program));
   return found.name.empty() ? no_such_command : 1;
 }
 

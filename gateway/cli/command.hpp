@@ -7,6 +7,7 @@
 #include <string_view>
 #include <vector>
 
+#include "gateway/cli/syntax.hpp"
 #include "messages/go_compat/go_flags.hpp"
 
 namespace troupe::gateway::cli {
@@ -26,11 +27,11 @@ class command_context;
 
 // In `about` and `examples`, $0 is the name that the program was called by.
 struct command {
-  std::string_view name;       // "kv get"
-  std::string_view synopsis;   // one line
-  std::string_view arguments;  // what may stand behind the name: "[options] [KEY_OR_PREFIX]"
-  std::string_view about;      // what it does; help wraps it, and "\n\n" starts a paragraph
-  std::string_view examples;   // one a line, as typed
+  std::string_view name;      // "kv get"
+  std::string_view synopsis;  // one line
+  syntax arguments;           // syntax::strict("[options] KEY [DATA]")
+  std::string_view about;     // what it does; help wraps it, and "\n\n" starts a paragraph
+  std::string_view examples;  // one a line, as typed
   std::function<int(command_context&)> body;
 
   // `args` follow the name. Returns the exit code.

@@ -1,7 +1,11 @@
 #include "gateway/cli/command_context.hpp"
 
+#include <algorithm>
 #include <utility>
 
+#include <fmt/format.h>
+
+#include "gateway/cli/argument_check.hpp"
 #include "gateway/cli/help.hpp"
 
 namespace troupe::gateway::cli {
@@ -34,12 +38,23 @@ std::optional<int> command_context::parse_without_client() {
     see_flags(flags);
     return 0;
   }
+  split_line line(self.arguments, flags, args);
+  const bool has_invalid_option = !line.options.empty() && line.options.back().is_invalid();
+  const auto problems =
+      has_invalid_option ? std::vector<argument_problem>() : check_arguments(self.arguments, line);
+  args = line.in_go_order();
   if (const auto parsed = flags.parse(args); !parsed) {
     if (!flags.help_requested())
       return usage_error(parsed.error().detail);
     out(help_of(self, flags, program));
     return 0;
   }
+  if (const auto error = std::ranges::find_if(problems, &argument_problem::is_error);
+      error != problems.end())
+    return usage_error("Error: " + error->text, error->suggestion);
+  for (const auto& each : problems)
+    err(fmt::format("Warning: {}{}{}\n", each.text, each.suggestion.empty() ? "" : ". ",
+                    each.suggestion));
   if (!is_json() && format_ != "pretty")
     return fail("Unknown format: " + format_);
   return std::nullopt;
@@ -50,9 +65,10 @@ int command_context::fail(std::string_view why) const {
   return 1;
 }
 
-int command_context::usage_error(std::string_view why) const {
-  err(help_of(self, flags, program));
-  return why.empty() ? 1 : fail(why);
+int command_context::usage_error(std::string_view why, std::string_view suggestion) const {
+  fail(why);
+  return fail(suggestion.empty() ? fmt::format("See `{} {} -help`.", program, self.name)
+                                 : std::string(suggestion));
 }
 
 }  // namespace troupe::gateway::cli

@@ -23,18 +23,19 @@ class command_context : public terminal {
   bool is_json() const { return format_ == "json"; }
 
   // Adds the client's flags, and parses the arguments. Returns an exit code if that ends the
-  // command: help was printed, a flag is invalid, or only the flags were wanted. A command does
-  // nothing before this call but declare its flags.
+  // command: help was printed, the words do not fit the command's syntax, or only the flags were
+  // wanted. A command does nothing before this call but declare its flags.
   std::optional<int> parse();
   // The same for a command that contacts no agent.
   std::optional<int> parse_without_client();
 
-  // Both print `why` on standard error, the second after the help, and return the exit code.
+  // Both print `why` on standard error, the second with a pointer to the help, and return the exit
+  // code.
   int fail(std::string_view why) const;
-  int usage_error(std::string_view why) const;
+  int usage_error(std::string_view why, std::string_view suggestion = {}) const;
 
   const command& self;
-  const std::vector<std::string> args;  // after the command's name
+  std::vector<std::string> args;  // after the command's name; parse() moves the flags to the front
   messages::go_flags flags;
   api_client client;
 

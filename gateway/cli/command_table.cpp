@@ -6,6 +6,7 @@
 
 #include "gateway/cli/commands/cluster_commands.hpp"
 #include "gateway/cli/commands/mesh_commands.hpp"
+#include "gateway/cli/completion_setup.hpp"
 #include "gateway/cli/help.hpp"
 
 namespace troupe::gateway::cli {
@@ -19,6 +20,7 @@ constexpr std::size_t words_max = 3;
 
 std::vector<command> all_commands(std::vector<command> own) {
   own.push_back(help_command(own));
+  own.push_back(completion_command());
   for (auto& group : {kv_commands(),          kv_change_commands(),    kv_history_commands(),
                       kv_quota_commands(),    catalog_commands(),      services_commands(),
                       export_commands(),      config_commands(),       agent_commands(),

@@ -5,6 +5,7 @@
 #include <sstream>
 
 #include "gateway/cli/command_table.hpp"
+#include "gateway/cli/name_completion.hpp"
 #include "messages/text/utf8.hpp"
 
 namespace troupe::gateway::cli {
@@ -30,11 +31,18 @@ typed_line split(std::string_view line) {
   return typed;
 }
 
-// -name of every flag; -name= would need the shell to add no blank.
-std::vector<std::string> flags_of(const command& what, const terminal& with) {
-  std::vector<std::string> names{"-help"};
+// `words` follow the command's name.
+std::vector<std::string> candidates_of(const command& what, const std::vector<std::string>& words,
+                                       const std::string& last, const terminal& with) {
+  std::vector<std::string> names;
   terminal looking = with;
-  looking.see_flags = [&names](const messages::go_flags& flags) {
+  looking.see_flags = [&](const messages::go_flags& flags) {
+    if (!last.starts_with('-') || last.find('=') != std::string::npos) {
+      names = names_for(what, flags, words, last);
+      return;
+    }
+    // -name= would need the shell to add no blank.
+    names = {"-help"};
     for (const auto& each : flags.describe())
       names.push_back("-" + std::string(each.name));
   };
@@ -46,14 +54,18 @@ std::vector<std::string> flags_of(const command& what, const terminal& with) {
 std::vector<std::string> candidates(const std::vector<command>& commands, const typed_line& typed,
                                     const terminal& with) {
   auto words = typed.words;
-  if (!words.empty() && words.front() == "help" && !typed.last.starts_with('-'))
+  const bool is_help = !words.empty() && words.front() == "help" && !typed.last.starts_with('-');
+  if (is_help)
     words.erase(words.begin());
   const auto found = find_command(commands, words);
-  if (found.what != nullptr)
-    return typed.last.starts_with('-') ? flags_of(*found.what, with) : std::vector<std::string>();
-  if (found.words < words.size())
+  words.erase(words.begin(), words.begin() + static_cast<std::ptrdiff_t>(found.words));
+  if (found.what != nullptr && !is_help)
+    return candidates_of(*found.what, words, typed.last, with);
+  if (found.what != nullptr || !words.empty())
     return {};
-  if (found.words == 0 && typed.last.starts_with('-'))
+  if (found.words > 0 && typed.last.starts_with('-'))
+    return {"-help"};
+  if (typed.last.starts_with('-'))
     return {"-autocomplete-install", "-autocomplete-uninstall", "-help", "-version"};
   const auto next = words_behind(commands, found.name);
   return {next.begin(), next.end()};
@@ -72,14 +84,17 @@ std::string_view before_cursor(std::string_view line, const char* point) {
   return line.substr(0, end);
 }
 
-int complete(std::string_view line, std::vector<command> own, const terminal& with) {
+int complete(std::string_view line, std::vector<command> own, const terminal& with,
+             std::optional<std::string_view> replaced) {
   auto typed = split(line);
+  const auto kept =
+      replaced && typed.last.ends_with(*replaced) ? typed.last.size() - replaced->size() : 0;
   // Two dashes are as good as one.
   const std::string dash = typed.last.starts_with("--") ? "-" : "";
   typed.last.erase(0, dash.size());
   for (const auto& each : candidates(all_commands(std::move(own)), typed, with)) {
     if (each.starts_with(typed.last))
-      with.out(dash + each + '\n');
+      with.out((dash + each).substr(kept) + '\n');
   }
   return 0;
 }

@@ -7,6 +7,7 @@
 
 #include <fmt/format.h>
 
+#include "gateway/cli/command_context.hpp"
 #include "gateway/cli/environment.hpp"
 #include "gateway/cli/shell_word.hpp"
 
@@ -29,10 +30,32 @@ bool is_file(const fs::path& path) {
   return fs::is_regular_file(path, ignored);
 }
 
+// A new user's file has not started zsh's own completion, which that of bash stands on.
+constexpr const char* zsh_prelude =
+    "whence compdef >/dev/null || { autoload -U compinit && compinit -i; }; "
+    "autoload -U +X bashcompinit && bashcompinit";
+
+struct completion_lines {
+  std::string bash;  // zsh's too
+  std::string fish;
+};
+
+completion_lines lines_for(const std::string& name) {
+  std::error_code why;
+  const auto path = fs::read_symlink("/proc/self/exe", why).string();
+  // A path that works unquoted stays so, because uninstalling must find an older release's line.
+  const bool is_plain = path.find_first_of(" \t\n'\"\\$`&|;<>()[]{}*?") == std::string::npos;
+  const auto program = is_plain ? path : shell_word(path);
+  // The shell parses it twice: at its start, and at each Tab.
+  return {"complete -C " + (is_plain ? path : shell_word(program)) + ' ' + name,
+          fmt::format("complete -f -c {} -a {}", name,
+                      shell_word("(COMP_LINE=(commandline -cp) " + program + ")"))};
+}
+
 std::optional<shell_file> bash_file(const fs::path& home, const std::string& complete) {
   for (const char* name : {".bashrc", ".bash_profile", ".bash_login", ".profile"}) {
     if (is_file(home / name))
-      return shell_file{home / name, {"complete -C " + complete}, {}};
+      return shell_file{home / name, {complete}, {}};
   }
   return std::nullopt;
 }
@@ -42,27 +65,18 @@ std::optional<shell_file> zsh_file(const fs::path& home, const std::string& comp
   const auto path = (!own.empty() && is_file(own / ".zshrc") ? own : home) / ".zshrc";
   if (!is_file(path))
     return std::nullopt;
-  // A new user's file has not started zsh's own completion, which that of bash stands on.
-  return shell_file{path,
-                    {"complete -C " + complete},
-                    "whence compdef >/dev/null || { autoload -U compinit && compinit -i; }; "
-                    "autoload -U +X bashcompinit && bashcompinit"};
+  return shell_file{path, {complete}, zsh_prelude};
 }
 
 // Fish has a file a program.
-std::optional<shell_file> fish_file(const fs::path& home, const std::string& path_of_program,
+std::optional<shell_file> fish_file(const fs::path& home, const std::string& complete,
                                     const std::string& program) {
   const fs::path own = from_environment("XDG_CONFIG_HOME");
   const auto folder = (own.empty() ? home / ".config" : own) / "fish";
   std::error_code ignored;
   if (!fs::is_directory(folder, ignored))
     return std::nullopt;
-  return shell_file{
-      folder / "completions" / (program + ".fish"),
-      {fmt::format("complete -f -c {} -a {}", program,
-                   shell_word("(COMP_LINE=(commandline -cp) " + path_of_program + ")"))},
-      {},
-      true};
+  return shell_file{folder / "completions" / (program + ".fish"), {complete}, {}, true};
 }
 
 std::vector<std::string> lines_of(const fs::path& path) {
@@ -121,17 +135,11 @@ bool remove_lines(const shell_file& from) {
 int for_every_shell(const terminal& with, bool (*change)(const shell_file&),
                     std::string_view done) {
   const fs::path home = from_environment("HOME");
-  std::error_code why;
-  const auto path = fs::read_symlink("/proc/self/exe", why).string();
-  // A path that works unquoted stays so, because uninstalling must find an older release's line.
-  const bool is_plain = path.find_first_of(" \t\n'\"\\$`&|;<>()[]{}*?") == std::string::npos;
-  const auto program = is_plain ? path : shell_word(path);
-  // The shell parses it twice: at its start, and at each Tab.
-  const auto complete = (is_plain ? path : shell_word(program)) + ' ' + with.program;
+  const auto lines = lines_for(with.program);
   int shells = 0;
   int failed = 0;
-  for (const auto& file : {bash_file(home, complete), zsh_file(home, complete),
-                           fish_file(home, program, with.program)}) {
+  for (const auto& file : {bash_file(home, lines.bash), zsh_file(home, lines.bash),
+                           fish_file(home, lines.fish, with.program)}) {
     if (!file)
       continue;
     ++shells;
@@ -147,7 +155,31 @@ int for_every_shell(const terminal& with, bool (*change)(const shell_file&),
   return shells == 0 || failed != 0 ? 1 : 0;
 }
 
+int print_completion(command_context& ctx) {
+  if (const auto done = ctx.parse_without_client())
+    return *done;
+  const auto& shell = ctx.flags.rest().front();
+  auto lines = lines_for(ctx.program);
+  lines.bash.insert(lines.bash.find("-C"), "-o default ");  // file names are the fallback
+  if (shell != "bash" && shell != "zsh" && shell != "fish")
+    return ctx.fail("Error: SHELL must be bash, zsh or fish");
+  if (shell == "zsh")
+    ctx.out(std::string(zsh_prelude) + '\n');
+  ctx.out((shell == "fish" ? lines.fish : lines.bash) + '\n');
+  return 0;
+}
+
 }  // namespace
+
+command completion_command() {
+  return {"completion",
+          "Print the commands that set up shell completion",
+          syntax::strict("SHELL"),
+          "Prints the commands that make bash, zsh or fish complete commands, options, keys, "
+          "services and manual pages. `$0 -autocomplete-install` sets that up permanently.",
+          "$0 completion bash > completion.bash && source completion.bash",
+          print_completion};
+}
 
 int set_up_completion(const terminal& with) {
   return for_every_shell(with, add_lines, "Installed shell completion for new shells in");

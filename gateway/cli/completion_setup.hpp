@@ -10,4 +10,6 @@ namespace troupe::gateway::cli {
 int set_up_completion(const terminal& with);
 int take_completion_away(const terminal& with);
 
+command completion_command();
+
 }  // namespace troupe::gateway::cli

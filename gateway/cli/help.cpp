@@ -126,7 +126,7 @@ std::string help_of(const command& self, const messages::go_flags& flags,
   const bool has_own_flags = !all.empty() && all.front().heading.empty();
   return fmt::format(
       "Usage: {} {}{}{}\n\n{}Example:\n\n{}\n{}{}{}", program, self.name,
-      self.arguments.empty() ? "" : " ", self.arguments,
+      self.arguments.usage.empty() ? "" : " ", self.arguments.usage,
       help_paragraphs(named(self.about, program)), indented(named(self.examples, program), "  $ "),
       has_own_flags ? "Command Options\n\n" : "", flags.usage(), environment_help(flags));
 }

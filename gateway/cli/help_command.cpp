@@ -6,6 +6,7 @@
 #include "gateway/cli/command_table.hpp"
 #include "gateway/cli/help_json.hpp"
 #include "gateway/cli/manual.hpp"
+#include "messages/go_compat/go_quote.hpp"
 
 namespace troupe::gateway::cli {
 
@@ -17,14 +18,22 @@ int help(const std::vector<command>& own, command_context& ctx) {
                 "Output format: text, man or json. man and json describe all commands.");
   if (const auto done = ctx.parse_without_client())
     return *done;
+  const auto commands = all_commands(own);
+  auto words = ctx.flags.rest();
+  // Further words would be the command's arguments, and -help one of them: `kv put KEY -help`.
+  if (const auto found = find_command(commands, words);
+      (found.what != nullptr || format != "text") && !words.empty()) {
+    const auto used = format == "text" ? found.words : 0;
+    if (used < words.size())
+      ctx.err("Warning: ignoring " + messages::go_quote(words[used]) + " and what follows\n");
+    words.resize(used);
+  }
   if (format == "man" || format == "json") {
-    const auto commands = all_commands(own);
     ctx.out(format == "man" ? manual(commands, ctx) : help_as_json(commands, ctx));
     return 0;
   }
   if (format != "text")
     return ctx.fail(fmt::format("Invalid format value: {}", format));
-  auto words = ctx.flags.rest();
   words.emplace_back("-help");
   return run(words, own, ctx);
 }
@@ -34,7 +43,7 @@ int help(const std::vector<command>& own, command_context& ctx) {
 command help_command(const std::vector<command>& own) {
   return {"help",
           "Show help for a command",
-          "[options] [COMMAND]",
+          syntax::lenient("[options] [COMMAND...]"),
           "Shows a command's description, examples, options and environment variables. Without "
           "COMMAND, lists the commands.",
           "$0 help\n$0 help kv get\n$0 help -format=man | man -l -",

@@ -44,7 +44,7 @@ std::string help_as_json(const std::vector<command>& commands, const terminal& w
     out.begin_object();
     out.key("Name").text(each.name);
     out.key("Synopsis").text(each.synopsis);
-    out.key("Arguments").text(each.arguments);
+    out.key("Arguments").text(each.arguments.usage);
     out.key("Description").text(named(each.about, with.program));
     out.key("Examples").text(named(each.examples, with.program));
     each.run({}, describing);

@@ -95,7 +95,7 @@ std::string manual(const std::vector<command>& commands, const terminal& with) {
   std::map<std::string, std::string> shared_variables;
   for (const auto& each : commands) {
     out += fmt::format(".SS {} {} {}\n{}\n.PP\n.EX\n{}\n.EE\n", with.program, literal(each.name),
-                       literal(each.arguments), literal(named(each.about, with.program)),
+                       literal(each.arguments.usage), literal(named(each.about, with.program)),
                        literal(named(each.examples, with.program)));
     terminal looking = with;
     looking.see_flags = [&](const messages::go_flags& flags) {

@@ -121,6 +121,11 @@ bool is_boolean(const go_flags::target& fills) {
          std::holds_alternative<std::optional<bool>*>(fills);
 }
 
+bool takes_many(const go_flags::target& fills) {
+  return std::holds_alternative<std::vector<std::string>*>(fills) ||
+         std::holds_alternative<std::map<std::string, std::string>*>(fills);
+}
+
 struct default_printer {
   std::string operator()(bool* value) const { return *value ? "true" : ""; }
   std::string operator()(std::int64_t* value) const {
@@ -201,22 +206,12 @@ go_flags& go_flags::map_separator(char separator) {
   return *this;
 }
 
-go_flags& go_flags::allow_after_arguments() {
-  allows_flags_after_arguments_ = true;
-  return *this;
-}
-
 result<void> go_flags::parse(const std::vector<std::string>& args) {
-  rest_.clear();
   std::size_t at = 0;
   while (at < args.size()) {
     const std::string& word = args[at];
-    if (word.size() < 2 || word[0] != '-') {
-      if (!allows_flags_after_arguments_)
-        break;
-      rest_.push_back(args[at++]);
-      continue;
-    }
+    if (word.size() < 2 || word[0] != '-')
+      break;
     if (word == "--") {
       ++at;
       break;
@@ -224,7 +219,7 @@ result<void> go_flags::parse(const std::vector<std::string>& args) {
     if (auto parsed = parse_flag(args, at); !parsed)
       return parsed.error();
   }
-  rest_.insert(rest_.end(), args.begin() + static_cast<std::ptrdiff_t>(at), args.end());
+  rest_.assign(args.begin() + static_cast<std::ptrdiff_t>(at), args.end());
   return {};
 }
 
@@ -277,8 +272,8 @@ std::vector<go_flags::description> go_flags::describe() const {
   for (std::size_t heading = 0; heading < headings_.size(); ++heading) {
     for (const auto& [name, what] : flags_) {
       if (what.heading == heading)
-        all.push_back(
-            {name, what.help, headings_[heading], !is_boolean(what.fills), what.default_text});
+        all.push_back({name, what.help, headings_[heading], !is_boolean(what.fills),
+                       what.default_text, takes_many(what.fills)});
     }
   }
   return all;

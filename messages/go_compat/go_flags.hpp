@@ -46,9 +46,6 @@ class go_flags {
 
   go_flags& map_separator(char separator);
 
-  // Flags may also follow the other arguments, up to a `--`.
-  go_flags& allow_after_arguments();
-
   // `args` without the program's name. Fails with errc::bad_request and Go's text:
   // "flag provided but not defined: -zonk" (and which one may be meant), "flag needs an argument:
   // -node", `invalid value "x" for flag -n: parse error`, `invalid boolean value "x" for -v: parse
@@ -71,6 +68,7 @@ class go_flags {
     std::string_view heading;
     bool takes_value = true;
     std::string_view default_text{};  // empty: none to show
+    bool is_repeatable = false;
 
     std::string help_with_default() const;
   };
@@ -104,7 +102,6 @@ class go_flags {
   std::set<std::string, std::less<>> given_;
   std::vector<std::string> rest_;
   char map_separator_ = '=';
-  bool allows_flags_after_arguments_ = false;
   bool help_requested_ = false;
 };
 

@@ -34,6 +34,7 @@ namespace {
 
 using gateway::cli::command;
 using gateway::cli::command_context;
+using gateway::cli::syntax;
 using gateway::cli::terminal;
 
 int refuse(const terminal& with, const std::string& why) {
@@ -271,8 +272,6 @@ int validate(command_context& ctx) {
                 "Print every setting with its effective value, as JSON. Secrets are hidden.");
   if (const auto done = ctx.parse_without_client())
     return *done;
-  if (ctx.flags.rest().empty())
-    return ctx.fail("Must specify at least one config file or directory");
   const auto config = preflight(ctx.flags.rest(), format);
   if (!config)
     return ctx.fail("Config validation failed: " + config.error().detail);
@@ -288,13 +287,13 @@ int validate(command_context& ctx) {
 
 std::vector<command> commands() {
   std::vector<command> all{
-      {"agent", "Run an agent", "[options]",
+      {"agent", "Run an agent", syntax::strict("[options]"),
        "Runs a server or client agent in the foreground until it is stopped. Flags override "
        "configuration files. SIGHUP reloads the configuration.",
        "$0 agent -dev\n$0 agent -config-dir=/etc/troupe\n$0 agent -server -bootstrap-expect=1 "
        "-data-dir=/var/lib/troupe -bind=127.0.0.1",
        run_agent},
-      {"validate", "Validate configuration files", "[options] FILE_OR_DIRECTORY...",
+      {"validate", "Validate configuration files", syntax::strict("[options] FILE_OR_DIRECTORY..."),
        "Checks configuration files and directories as the agent does at startup, without starting "
        "it. Pass the complete configuration. Exits with 1 if it is invalid.",
        "$0 validate /etc/troupe", validate},

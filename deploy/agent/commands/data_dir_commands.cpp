@@ -27,6 +27,7 @@ namespace {
 using gateway::cli::command;
 using gateway::cli::command_context;
 using gateway::cli::failed_request;
+using gateway::cli::syntax;
 using gateway::cli::terminal;
 using messages::errc;
 using messages::failure;
@@ -50,8 +51,6 @@ int inspect_data_dir(command_context& ctx) {
   ctx.flags.variable("TMPDIR", "Directory for the temporary copy. Default: /tmp");
   if (const auto done = ctx.parse_without_client())
     return *done;
-  if (ctx.flags.rest().size() != 1)
-    return ctx.usage_error("Expected one argument: the data directory");
   const auto text = describe_data_dir(ctx.flags.rest().front(), ctx);
   if (!text)
     return failed_request(ctx, "Error inspecting the data directory", text.error());
@@ -120,8 +119,6 @@ int export_data_dir(command_context& ctx) {
   ctx.flags.add("salvage", &salvage, "Export what is intact from a damaged or incomplete server.");
   if (const auto done = ctx.parse_without_client())
     return *done;
-  if (ctx.flags.rest().size() != 2)
-    return ctx.usage_error("Expected two arguments: the data directory and a file");
   const auto report =
       export_data_directory(ctx.flags.rest().front(), ctx.flags.rest().back(), salvage, ctx);
   if (!report)
@@ -161,19 +158,20 @@ result<std::string> export_data_directory(const std::string& path, const std::st
 
 std::vector<command> data_dir_commands() {
   return {
-      {"data-dir inspect", "Show a stopped server's last index, term and peers", "DIRECTORY",
+      {"data-dir inspect", "Show a stopped server's last index, term and peers",
+       syntax::strict("DIRECTORY"),
        "Verifies a stopped server's data and shows how far its Raft log reaches. The\n"
        "best survivor has the highest last term, then the highest last index. It\n"
        "changes nothing, and needs space for a copy of the data in TMPDIR.",
        "$0 data-dir inspect /var/lib/troupe", inspect_data_dir},
       {"data-dir export", "Write a snapshot from a stopped server's data",
-       "[options] DIRECTORY FILE",
+       syntax::strict("[options] DIRECTORY FILE"),
        "Writes a file for `snapshot restore` with every write in the server's log,\n"
        "including those that were never acknowledged. It changes nothing, and needs\n"
        "space for a copy of the data beside FILE.",
        "$0 data-dir export /var/lib/troupe survivor.snap", export_data_dir},
       {"data-dir recover", "Recover a stopped server after a quorum or data loss",
-       "[options] DIRECTORY",
+       syntax::strict("[options] DIRECTORY"),
        "Makes a stopped server the only voter. Use it only if a majority of servers is "
        "permanently lost: writes that reached only those servers are lost. If its own log lacks "
        "acknowledged writes, it reports that and requires -force. Without -force, it needs "

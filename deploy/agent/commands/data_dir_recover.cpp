@@ -341,8 +341,6 @@ int recover_data_dir(command_context& ctx) {
   add_recover_flags(ctx.flags, options);
   if (const auto done = ctx.parse_without_client())
     return *done;
-  if (ctx.flags.rest().size() != 1)
-    return ctx.usage_error("Expected one argument: the data directory");
   if (const auto wrong = recover_usage_error(ctx.flags, options); !wrong.empty())
     return ctx.usage_error(wrong);
   options.path = ctx.flags.rest().front();

@@ -35,6 +35,7 @@ using gateway::cli::caught_signals;
 using gateway::cli::command;
 using gateway::cli::command_context;
 using gateway::cli::object_at;
+using gateway::cli::syntax;
 using gateway::cli::terminal;
 using gateway::cli::text_at;
 using messages::errc;
@@ -289,8 +290,6 @@ int debug(command_context& ctx) {
   const auto refuse = [&ctx](const std::string& why) {
     return ctx.fail(fmt::format("==> {}", why));
   };
-  if (!ctx.flags.rest().empty())
-    return refuse("debug: Too many arguments provided, expected 0");
   if (wanted.captured.empty())
     wanted.captured.assign(targets.begin(), targets.end());
   if (wanted.since && !ctx.flags.given("duration"))
@@ -340,7 +339,7 @@ int debug(command_context& ctx) {
 }  // namespace
 
 std::vector<command> debug_commands() {
-  return {{"debug", "Capture a debug archive from an agent", "[options]",
+  return {{"debug", "Capture a debug archive from an agent", syntax::strict("[options]"),
            "Captures an agent's logs, metrics, profiles, crash reports, configuration, host "
            "information and "
            "member list into an archive for troubleshooting. If interrupted, it saves what it has "

@@ -42,6 +42,7 @@ namespace fs = std::filesystem;
 namespace certificates = messages::certificates;
 using gateway::cli::command;
 using gateway::cli::command_context;
+using gateway::cli::syntax;
 using gateway::cli::terminal;
 using messages::failure;
 using messages::result;
@@ -109,8 +110,6 @@ int secure(command_context& ctx) {
       .add("uses", &uses, "Number of nodes that can use each printed join token.");
   if (const auto done = ctx.parse_without_client())
     return *done;
-  if (!ctx.flags.rest().empty())
-    return ctx.usage_error("secure " + ctx.flags.rest().front() + ": no such command");
   const auto address = own_address(node.bind);
   const auto root = certificates::make_root(
       certificates::random_root_options(actors::unix_now_ns() / certificates::ns_a_second));
@@ -234,8 +233,6 @@ int join(command_context& ctx) {
            "token of `secure federate -rebuild`. They find each other by retry_join.");
   if (const auto done = ctx.parse_without_client())
     return *done;
-  if (ctx.flags.rest().size() != 1)
-    return ctx.usage_error("Error: exactly one join token is required");
   const auto& token = ctx.flags.rest().front();
   const auto said = certificates::read_join_token(token);
   if (!said && token.find('.') == token.rfind('.'))
@@ -276,8 +273,6 @@ int share_dns_token(command_context& ctx) {
   ctx.flags.add("disable", &disables, "Delete the token.");
   if (const auto done = ctx.parse())
     return *done;
-  if (!ctx.flags.rest().empty())
-    return ctx.usage_error("secure dns takes no arguments");
   const std::string accessor(messages::acl::shared_dns_accessor);
   const auto path = "/v1/acl/token/" + accessor;
   const auto found = ctx.client.expect("GET", path);
@@ -307,8 +302,6 @@ int share_dns_token(command_context& ctx) {
 int revoke_token(command_context& ctx) {
   if (const auto done = ctx.parse())
     return *done;
-  if (ctx.flags.rest().size() != 1)
-    return ctx.usage_error("Error: exactly one join token is required");
   const boost::json::object body{{"Token", ctx.flags.rest().front()}};
   const auto response =
       ctx.client.expect("PUT", "/v1/operator/join-token/revoke", {}, boost::json::serialize(body));
@@ -322,26 +315,27 @@ int revoke_token(command_context& ctx) {
 
 std::vector<command> secure_commands() {
   return {
-      {"secure", "Set up TLS, gossip encryption and ACLs", "[options]",
+      {"secure", "Set up TLS, gossip encryption and ACLs", syntax::strict("[options]"),
        "Run this on the first server. It writes the configuration of a new datacenter with a "
        "built-in CA, mutual TLS, gossip encryption and default-deny ACLs. It prints the initial "
        "management token and the join commands for clients and servers.\n\nSubcommands: `secure "
        "token` creates more join tokens, `secure join` configures a node with one, `secure revoke` "
        "revokes one, `secure dns` lets DNS find services, and `secure federate` adds a datacenter.",
        "$0 secure -bind=10.0.0.1", secure},
-      {"secure join", "Configure this node to join a secure datacenter", "[options] TOKEN",
+      {"secure join", "Configure this node to join a secure datacenter",
+       syntax::strict("[options] TOKEN"),
        "Writes a configuration with which the agent uses a join token to obtain its TLS "
        "certificate and gossip key. A node that has joined before enrolls again with the new token "
        "when it next starts.",
        "$0 secure join -server eyJhbGciOi...", join},
-      {"secure token", "Create a join token", "[options]",
+      {"secure token", "Create a join token", syntax::strict("[options]"),
        "Creates a join token and prints the command to run on the new nodes.",
        "$0 secure token -server -uses=2", make_token},
-      {"secure revoke", "Revoke a join token", "[options] TOKEN",
+      {"secure revoke", "Revoke a join token", syntax::strict("[options] TOKEN"),
        "Prevents further nodes from enrolling with a join token. Nodes that have already enrolled "
        "stay members: see `$0 acl node revoke`. Requires acl:write.",
        "$0 secure revoke eyJhbGciOi...", revoke_token},
-      {"secure dns", "Give all enrolled agents a read-only DNS token", "[options]",
+      {"secure dns", "Give all enrolled agents a read-only DNS token", syntax::strict("[options]"),
        "DNS queries carry no token, so under default deny they find nothing. This creates a token "
        "that reads all services, nodes and prepared queries. Enrolled agents of every datacenter "
        "fetch it, also those that join later. Requires acl:write.",

@@ -217,8 +217,6 @@ int run_federate(gateway::cli::command_context& ctx) {
            "elects its first leader once all of them have started.");
   if (const auto done = ctx.parse())
     return *done;
-  if (ctx.flags.rest().size() != 1 || ctx.flags.rest().front().empty())
-    return ctx.usage_error("The name of the secondary datacenter is required");
   if (const auto time = messages::parse_go_duration(order.ttl); !time || time->count() <= 0)
     return ctx.usage_error("-ttl must be a positive duration, such as 30m");
   if (order.renew && order.rebuild)
@@ -239,7 +237,7 @@ int run_federate(gateway::cli::command_context& ctx) {
 gateway::cli::command secure_federate_command() {
   return {"secure federate",
           "Federate a new datacenter with this one",
-          "[options] DATACENTER",
+          gateway::cli::syntax::strict("[options] DATACENTER"),
           "Run this in the primary datacenter. It creates an ACL replication token and prints the "
           "join command for the first server of the new secondary datacenter.",
           "$0 secure federate dc2\n$0 secure federate -rebuild -uses=3 dc2",

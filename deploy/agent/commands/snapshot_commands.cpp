@@ -88,10 +88,8 @@ int save_snapshot(command_context& ctx) {
       "Comma-separated agent properties to append to the file name: version, dc, node, status.");
   if (const auto done = ctx.parse())
     return *done;
-  const auto given = file_argument(ctx.flags.rest(), ctx);
-  if (!given)
-    return 1;
-  const auto file = with_parts(ctx.client, *given, parts);
+  const auto& given = ctx.flags.rest().front();
+  const auto file = with_parts(ctx.client, given, parts);
   const auto saved =
       file ? save_to(ctx.client, *file) : result<messages::ArchiveFacts>(file.error());
   if (!saved) {
@@ -128,14 +126,12 @@ int restore_snapshot(command_context& ctx) {
                 "Directory in which a pipe is copied and a Consul snapshot is converted.");
   if (const auto done = ctx.parse())
     return *done;
-  const auto file = file_argument(ctx.flags.rest(), ctx);
-  if (!file)
-    return 1;
-  if (::access(file->c_str(), R_OK) != 0)
+  const auto& file = ctx.flags.rest().front();
+  if (::access(file.c_str(), R_OK) != 0)
     return failed_request(ctx, "Error opening snapshot file",
-                          {errc::io, "open " + *file + ": " + std::strerror(errno)});
+                          {errc::io, "open " + file + ": " + std::strerror(errno)});
   target.is_restored = true;
-  const auto source = open_snapshot_source(*file, ctx, target);
+  const auto source = open_snapshot_source(file, ctx, target);
   if (!source)
     return failed_request(ctx, "Error restoring snapshot", source.error());
   const auto& report = source->consul;
@@ -286,24 +282,28 @@ int run_snapshot_agent(command_context& ctx) {
 
 std::vector<command> snapshot_commands() {
   return {
-      {"snapshot save", "Save a snapshot of the cluster state", "[options] FILE",
+      {"snapshot save", "Save a snapshot of the cluster state",
+       gateway::cli::syntax::strict("[options] FILE"),
        "Saves and verifies a point-in-time snapshot of the servers' state: KV entries, catalog, "
        "sessions, prepared queries, config entries, ACLs and the CA. The file contains secrets. "
        "With -stale, any server can provide it, even without a leader.",
        "$0 snapshot save backup.snap\n$0 snapshot save -stale backup.snap", save_snapshot},
-      {"snapshot restore", "Restore the cluster state from a snapshot", "[options] FILE",
+      {"snapshot restore", "Restore the cluster state from a snapshot",
+       gateway::cli::syntax::strict("[options] FILE"),
        "Replaces the state of all servers with a snapshot from `$0 snapshot save`. The whole file "
        "is verified first, and a failed restore leaves the state unchanged. The servers keep "
        "serving requests during the restore.",
        "$0 snapshot restore backup.snap", restore_snapshot},
-      {"snapshot inspect", "Show a summary of a snapshot file", "[options] FILE",
+      {"snapshot inspect", "Show a summary of a snapshot file",
+       gateway::cli::syntax::strict("[options] FILE"),
        "Verifies a snapshot file and shows its metadata and the size of each record type.",
        "$0 snapshot inspect backup.snap\n$0 snapshot inspect -kvdetails -kvdepth=1 backup.snap",
        inspect_snapshot},
-      {"snapshot decode", "Print the records of a snapshot file as JSON", "FILE",
+      {"snapshot decode", "Print the records of a snapshot file as JSON",
+       gateway::cli::syntax::strict("FILE"),
        "Prints each record of a snapshot file as one line of JSON. The output includes secrets.",
        "$0 snapshot decode backup.snap", decode_snapshot},
-      {"snapshot agent", "Save snapshots on a schedule", "[options]",
+      {"snapshot agent", "Save snapshots on a schedule", gateway::cli::syntax::strict("[options]"),
        "Saves snapshots to a directory or an S3 bucket at a fixed interval and deletes old ones, "
        "until it is stopped. Servers can do the same with a `snapshots` block in their "
        "configuration.",

@@ -158,15 +158,6 @@ std::string as_json(const ArchiveFacts& facts, const std::string& datacenter,
 
 }  // namespace
 
-std::optional<std::string> file_argument(const std::vector<std::string>& rest,
-                                         const terminal& with) {
-  if (rest.size() == 1)
-    return rest.front();
-  with.err(rest.empty() ? "Missing FILE argument\n"
-                        : fmt::format("Too many arguments (expected 1, got {})\n", rest.size()));
-  return std::nullopt;
-}
-
 int inspect_snapshot(command_context& ctx) {
   inspect_options options;
   ctx.flags.add("format", &options.format, "Output format: pretty or json.")
@@ -176,12 +167,10 @@ int inspect_snapshot(command_context& ctx) {
       .add("kvfilter", &options.kv_filter, "With -kvdetails: include only keys with this prefix.");
   if (const auto done = ctx.parse_without_client())
     return *done;
-  const auto name = file_argument(ctx.flags.rest(), ctx);
-  if (!name)
-    return 1;
+  const auto& name = ctx.flags.rest().front();
   if (options.format != "pretty" && options.format != "json")
     return ctx.fail(fmt::format("Unknown format: {}", options.format));
-  const auto source = open_snapshot_source(*name, ctx);
+  const auto source = open_snapshot_source(name, ctx);
   auto file = source ? archive_reader::open(source->path) : source.error();
   const auto keys = file ? keys_in(**file, options) : result<std::vector<totals>>(file.error());
   if (!keys)
@@ -209,10 +198,8 @@ int inspect_snapshot(command_context& ctx) {
 int decode_snapshot(command_context& ctx) {
   if (const auto done = ctx.parse_without_client())
     return *done;
-  const auto name = file_argument(ctx.flags.rest(), ctx);
-  if (!name)
-    return 1;
-  const auto source = open_snapshot_source(*name, ctx);
+  const auto& name = ctx.flags.rest().front();
+  const auto source = open_snapshot_source(name, ctx);
   auto file = source ? archive_reader::open(source->path) : source.error();
   if (!file)
     return failed_request(ctx, "Error reading snapshot", file.error());

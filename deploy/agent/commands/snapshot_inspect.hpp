@@ -14,10 +14,6 @@ using gateway::cli::command;
 using gateway::cli::command_context;
 using gateway::cli::terminal;
 
-// The one word behind the flags; if there is another number of them, says so.
-std::optional<std::string> file_argument(const std::vector<std::string>& rest,
-                                         const terminal& with);
-
 int inspect_snapshot(command_context& ctx);
 int decode_snapshot(command_context& ctx);
 

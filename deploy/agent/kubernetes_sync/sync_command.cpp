@@ -98,8 +98,6 @@ int run_sync_command(gateway::cli::command_context& ctx) {
   given.declare(ctx.flags);
   if (const auto done = ctx.parse())
     return *done;
-  if (!ctx.flags.rest().empty())
-    return ctx.usage_error("Should have no non-flag arguments.");
   if (const auto problem = given.problem(); !problem.empty())
     return ctx.usage_error(problem);
   if (const auto ready = actors::crash::report_crashes("sync"); !ready)
@@ -131,7 +129,7 @@ int run_sync_command(gateway::cli::command_context& ctx) {
 gateway::cli::command sync_kubernetes_command() {
   return {"sync kubernetes",
           "Keep Kubernetes Services in the catalog",
-          "[options]",
+          gateway::cli::syntax::strict("[options]"),
           "Registers the endpoints of Services that have the annotation "
           "consul.hashicorp.com/service-sync=true, with their readiness as health, until it is "
           "stopped. Of several replicas, one holds a lock and syncs.",

@@ -46,8 +46,6 @@ int run_check(cli::command_context& ctx) {
   ctx.add_format_flag();
   if (const auto done = ctx.parse())
     return *done;
-  if (!ctx.flags.rest().empty())
-    return ctx.usage_error("This command takes no arguments.");
   options.goes_back = !version.empty();
   if (options.goes_back && !is_export_version(version))
     return ctx.usage_error(unsupported_version);
@@ -99,9 +97,8 @@ int run_save(cli::command_context& ctx) {
       .variable("TMPDIR", scratch_help);
   if (const auto done = ctx.parse())
     return *done;
-  if (ctx.flags.rest().size() != 1 || ctx.flags.rest().front().empty() ||
-      !ctx.client.datacenter().empty())
-    return ctx.usage_error("Give one FILE, and no -datacenter.");
+  if (!ctx.client.datacenter().empty())
+    return ctx.usage_error("This command takes no -datacenter.");
   options.file = ctx.flags.rest().front();
   std::string next;
   options.check = [&]() -> messages::result<void> {
@@ -137,8 +134,8 @@ int run_export(cli::command_context& ctx) {
       .add("accept-loss", &accepts_loss, "Leave out what Consul cannot hold.");
   if (const auto done = ctx.parse_without_client())
     return *done;
-  if (ctx.flags.rest().size() != 1 || output.empty() == directory.empty())
-    return ctx.usage_error("Give either -output or -data-dir, and then one SNAPSHOT.");
+  if (output.empty() == directory.empty())
+    return ctx.usage_error("Give either -output or -data-dir.");
   if (!is_export_version(version))
     return ctx.usage_error(unsupported_version);
   auto source = saved_state::open(ctx.flags.rest().front(), ctx);
@@ -273,7 +270,7 @@ int run_verify(cli::command_context& ctx) {
   consul.add_to(ctx.flags);
   if (const auto done = ctx.parse())
     return *done;
-  if (!ctx.flags.rest().empty() || file.empty() != consul.has_address())
+  if (file.empty() != consul.has_address())
     return ctx.usage_error("Give either -snapshot or -consul-http-addr.");
   auto after = saved_state::download(ctx.client, ctx);
   if (after && after->conversion() && file.empty())
@@ -305,7 +302,7 @@ int run_verify(cli::command_context& ctx) {
 std::vector<gateway::cli::command> migrate_commands() {
   return {
       {"migrate check", "Report where a migration stands, and what would stop its next step",
-       "[options]",
+       gateway::cli::syntax::strict("[options]"),
        "Reads an agent's settings, the members and a snapshot, and optionally configuration files. "
        "Reports what would not carry over, each with a remedy, and prints the next step. With "
        "-consul-version it checks the way back. It changes nothing, but the snapshot needs a "
@@ -317,14 +314,16 @@ std::vector<gateway::cli::command> migrate_commands() {
        "migration and every check ran, with 2 if not, and with 1 on an error.",
        "$0 migrate check -config-dir=/etc/consul.d\n$0 migrate check -format=json",
        migrate::run_check},
-      {"migrate export", "Convert a snapshot for Consul", "[options] SNAPSHOT",
+      {"migrate export", "Convert a snapshot for Consul",
+       gateway::cli::syntax::strict("[options] SNAPSHOT"),
        "Writes a snapshot of troupe as one that Consul restores, or into a data directory that "
        "Consul starts from. There it moves troupe's state aside, and deletes nothing.\n\nIt lists "
        "what Consul cannot hold, and exits with 2 unless that is accepted. It never widens access.",
        "$0 migrate export -consul-version=1.14 -output=consul.snap back.snap\n$0 migrate export "
        "-consul-version=1.14 -data-dir=/opt/consul back.snap",
        migrate::run_export},
-      {"migrate save", "Stop the servers and save their final snapshot", "[options] FILE",
+      {"migrate save", "Stop the servers and save their final snapshot",
+       gateway::cli::syntax::strict("[options] FILE"),
        "Run it on the leader, of Consul or troupe, with a management token. It runs `migrate "
        "check`, and then has the servers stopped in a safe order. It writes FILE only if all have "
        "stopped and no write was acknowledged after the snapshot.\n\nAfter a failure, start the "
@@ -332,7 +331,8 @@ std::vector<gateway::cli::command> migrate_commands() {
        "$0 migrate save final.snap\n$0 migrate save -stop='ssh $2 pkill -KILL -x consul' "
        "final.snap",
        migrate::run_save},
-      {"migrate verify", "Compare troupe's data with Consul's", "[options]",
+      {"migrate verify", "Compare troupe's data with Consul's",
+       gateway::cli::syntax::strict("[options]"),
        "Compares a datacenter of troupe with a Consul snapshot or a running Consul, and lists the "
        "differences by kind and name, without values or secrets. It needs a management token. "
        "The environment variables apply to both sides.\n\nExits with 0 if nothing is missing or "

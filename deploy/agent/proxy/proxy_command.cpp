@@ -95,8 +95,6 @@ int run_connect_proxy(gateway::cli::command_context& ctx) {
   given.declare(ctx.flags);
   if (const auto done = ctx.parse())
     return *done;
-  if (!ctx.flags.rest().empty())
-    return ctx.usage_error("Should have no non-flag arguments.");
   const auto refuse_to_run = [&ctx](const messages::failure& why) {
     return ctx.fail("==> Error preparing configuration: " + why.detail);
   };
@@ -127,7 +125,8 @@ int run_connect_proxy(gateway::cli::command_context& ctx) {
 std::vector<gateway::cli::command> proxy_commands() {
   auto all = gateway::cli::envoy_commands(network_of_this_host());
   all.push_back(
-      {"connect proxy", "Run the built-in mTLS proxy or mesh gateway", "[options]",
+      {"connect proxy", "Run the built-in mTLS proxy or mesh gateway",
+       gateway::cli::syntax::strict("[options]"),
        "Runs a service's L4 proxy until it gets SIGTERM or SIGINT. It accepts the mTLS "
        "connections that intentions allow, and forwards the service's connections to its "
        "upstreams. With -gateway=mesh it routes other proxies' connections by their TLS server "

@@ -38,8 +38,8 @@ int run_sidecar_host_command(gateway::cli::command_context& ctx) {
       .add("stop", &stops, "Stop the hosted sidecars and delete their stored configurations.");
   if (const auto done = ctx.parse_without_client())
     return *done;
-  if (data_dir.empty() || !ctx.flags.rest().empty())
-    return ctx.usage_error("Needs -data-dir and no other arguments.");
+  if (data_dir.empty())
+    return ctx.usage_error("Needs -data-dir.");
   const actors::mesh_proxy::host_directory directory(data_dir);
   if (stops)
     return stop_sidecar_hosts(directory, ctx);
@@ -60,7 +60,7 @@ int run_sidecar_host_command(gateway::cli::command_context& ctx) {
 gateway::cli::command sidecar_host_command() {
   return {"connect sidecar-host",
           "Stop the process that runs hosted sidecars",
-          "[options]",
+          gateway::cli::syntax::strict("[options]"),
           "An agent starts this process for its hosted sidecars, and it keeps running while the "
           "agent restarts. -stop terminates it at once, which resets its connections and frees its "
           "ports. Stop the agent first, or it starts another one.",

@@ -1,4 +1,4 @@
-# The program completes commands and flags itself. File names are the fallback.
+# The program completes commands, flags, keys and services itself. File names are the fallback.
 function __troupe_fitting
   set -l program (commandline -opc)[1]
   COMP_LINE=(commandline -cp) $program

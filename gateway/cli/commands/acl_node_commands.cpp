@@ -34,8 +34,6 @@ int set_tokenless(command_context& ctx) {
   acl_request request(ctx);
   if (const auto done = request.parse())
     return *done;
-  if (!ctx.flags.rest().empty())
-    return ctx.usage_error("Error: the setting is for the whole datacenter and takes no arguments");
   const json::object setting{{"Allowed", allowed}};
   const auto body = json::serialize(setting);
   if (const auto response = ctx.client.expect("PUT", tokenless_path, {}, body); !response)
@@ -50,8 +48,6 @@ int set_revoked(command_context& ctx) {
   if (const auto done = request.parse())
     return *done;
   const auto& words = ctx.flags.rest();
-  if (words.size() != 1 || words.front().empty())
-    return ctx.usage_error("Error: exactly one node name is required");
   const auto& node = words.front();
   const auto response = ctx.client.expect<std::conditional_t<revoked, json_object, confirmation>>(
       revoked ? "PUT" : "DELETE", fmt::format("{}/{}", revoked_nodes_path, escape(node, false)));
@@ -86,26 +82,29 @@ int list_revoked(command_context& ctx) {
 
 std::vector<command> acl_node_commands() {
   return {
-      {"acl tokenless-agents status", "Show whether agents need an ACL token", "[options]",
+      {"acl tokenless-agents status", "Show whether agents need an ACL token",
+       syntax::lenient("[options]"),
        "Shows whether servers accept agents that have no ACL token. A datacenter upgraded from "
        "0.10.0 or earlier allows them until an operator denies them.",
        "$0 acl tokenless-agents status", read_tokenless},
-      {"acl tokenless-agents allow", "Accept agents without an ACL token", "[options]",
+      {"acl tokenless-agents allow", "Accept agents without an ACL token",
+       syntax::strict("[options]"),
        "Allows any agent that can reach the servers to register any service, and servers of other "
        "datacenters to replicate keys, without an ACL token.",
        "$0 acl tokenless-agents allow", set_tokenless<true>},
-      {"acl tokenless-agents deny", "Require an ACL token or node certificate", "[options]",
+      {"acl tokenless-agents deny", "Require an ACL token or node certificate",
+       syntax::strict("[options]"),
        "Requires every agent to have an ACL token or a node certificate. Run `$0 acl refused` "
        "first to see which agents still need a token.",
        "$0 acl tokenless-agents deny", set_tokenless<false>},
-      {"acl node revoke", "Revoke a node's certificates", "[options] NAME",
+      {"acl node revoke", "Revoke a node's certificates", syntax::strict("[options] NAME"),
        "Revokes every certificate issued to the node so far and deregisters its services. A new "
        "join token enrolls it again. Its ACL tokens stay valid. A server cannot be revoked.",
        "$0 acl node revoke web-3", set_revoked<true>},
-      {"acl node reinstate", "Undo the revocation of a node", "[options] NAME",
+      {"acl node reinstate", "Undo the revocation of a node", syntax::strict("[options] NAME"),
        "Makes servers accept the node's earlier certificates again.", "$0 acl node reinstate web-3",
        set_revoked<false>},
-      {"acl node list-revoked", "List revoked nodes", "[options]",
+      {"acl node list-revoked", "List revoked nodes", syntax::lenient("[options]"),
        "Lists revoked nodes. Servers reject their certificates that were issued before the time "
        "shown.",
        "$0 acl node list-revoked", list_revoked},

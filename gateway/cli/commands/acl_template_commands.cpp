@@ -81,13 +81,14 @@ int preview_policy_template(command_context& ctx) {
 
 std::vector<command> acl_template_commands() {
   return {
-      {"acl templated-policy list", "List templated policies", "[options]",
+      {"acl templated-policy list", "List templated policies", syntax::lenient("[options]"),
        "Lists the names of the built-in policy templates.", "$0 acl templated-policy list",
        list_policy_templates},
-      {"acl templated-policy read", "Show a templated policy", "[options]",
+      {"acl templated-policy read", "Show a templated policy", syntax::lenient("[options]"),
        "Shows a policy template with its variables unexpanded.",
        "$0 acl templated-policy read -name=builtin/service", read_policy_template},
-      {"acl templated-policy preview", "Preview the rules of a templated policy", "[options]",
+      {"acl templated-policy preview", "Preview the rules of a templated policy",
+       syntax::lenient("[options]"),
        "Shows the rules that a policy template produces for the given variables.",
        "$0 acl templated-policy preview -name=builtin/service -var=name:web",
        preview_policy_template},

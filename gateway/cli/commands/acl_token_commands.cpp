@@ -236,8 +236,6 @@ int set_agent_token(command_context& ctx) {
   if (const auto done = request.parse())
     return *done;
   const auto& words = ctx.flags.rest();
-  if (words.size() != 2)
-    return ctx.usage_error("Error: a token type and a token secret are required");
   const auto secret = secret_argument(words[1], ctx);
   if (!secret)
     return ctx.fail("Error reading secret: " + secret.error().detail);
@@ -253,36 +251,37 @@ int set_agent_token(command_context& ctx) {
 
 std::vector<command> acl_token_commands() {
   return {
-      {"acl bootstrap", "Bootstrap the ACL system", "[options] [SECRET]",
+      {"acl bootstrap", "Bootstrap the ACL system", syntax::strict("[options] [SECRET]"),
        "Creates the initial management token, which has unlimited permissions. This works only "
        "once, so store the secret ID. To choose the secret ID, pass a UUID as SECRET: the text, "
        "FILE, @FILE, or - for standard input.",
        "$0 acl bootstrap", bootstrap},
-      {"acl set-agent-token", "Set one of the agent's own ACL tokens", "[options] TYPE TOKEN",
+      {"acl set-agent-token", "Set one of the agent's own ACL tokens",
+       syntax::strict("[options] TYPE TOKEN"),
        "Sets an ACL token that the agent uses. TYPE is default, agent, recovery, dns, replication "
        "or config_file_service_registration. TOKEN is the secret ID, @FILE, or - for standard "
        "input. The token survives a restart only if "
        "acl.enable_token_persistence is set.",
        "$0 acl set-agent-token default 5d2b1f0e-0d0e-4b6a-9b0b-1d5f7a3f1c11", set_agent_token},
-      {"acl token create", "Create an ACL token", "[options]",
+      {"acl token create", "Create an ACL token", syntax::strict("[options]"),
        "Creates a token with the permissions of the linked policies, roles and identities. At "
        "least one link is required.",
        "$0 acl token create -description=web -service-identity=web", create_token},
-      {"acl token read", "Show an ACL token", "[options]",
+      {"acl token read", "Show an ACL token", syntax::lenient("[options]"),
        "Shows the token with the given accessor ID, or with -self the caller's token.",
        "$0 acl token read -self", read_token},
-      {"acl token list", "List ACL tokens", "[options]",
+      {"acl token list", "List ACL tokens", syntax::lenient("[options]"),
        "Lists all tokens with their policies, roles and identities.", "$0 acl token list",
        list_all<&all_tokens, show_listed_token>},
-      {"acl token update", "Update an ACL token", "[options]",
+      {"acl token update", "Update an ACL token", syntax::strict("[options]"),
        "Updates a token. The -policy-*, -role-* and identity flags replace all of the token's "
        "links. The -append-* flags add links. The -replace-* flags replace only its templated "
        "policies.",
        "$0 acl token update -accessor-id=ID -policy-name=reader", update_token},
-      {"acl token clone", "Clone an ACL token", "[options]",
+      {"acl token clone", "Clone an ACL token", syntax::strict("[options]"),
        "Creates a token with the same permissions and a new accessor ID and secret ID.",
        "$0 acl token clone -accessor-id=ID", clone_token},
-      {"acl token delete", "Delete an ACL token", "[options]",
+      {"acl token delete", "Delete an ACL token", syntax::strict("[options]"),
        "Deletes a token. Requests that use it are then rejected.",
        "$0 acl token delete -accessor-id=ID", delete_token},
   };

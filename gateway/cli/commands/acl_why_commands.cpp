@@ -20,8 +20,8 @@ int why(command_context& ctx) {
   if (const auto done = request.parse())
     return *done;
   const auto& words = ctx.flags.rest();
-  const auto split = words.empty() ? std::string::npos : words[0].find(':');
-  if (split == std::string::npos || words.size() > 2)
+  const auto split = words[0].find(':');
+  if (split == std::string::npos)
     return ctx.usage_error(
         "Error: specify a permission and an optional name, such as key:write app/db");
   api_client::parameters query{{"resource", words[0].substr(0, split)},
@@ -86,11 +86,11 @@ int refused(command_context& ctx) {
 std::vector<command> acl_why_commands() {
   return {
       {"acl why", "Explain why a token is allowed or denied access",
-       "[options] RESOURCE:ACCESS [NAME]",
+       syntax::strict("[options] RESOURCE:ACCESS [NAME]"),
        "Shows the rule and policy that decide a permission for the caller's token, and the rule to "
        "add if access is denied. Exits with 1 if access is denied.",
        "$0 acl why -token=SECRET key:write app/db", why},
-      {"acl refused", "List requests that ACL enforcement would deny", "[options]",
+      {"acl refused", "List requests that ACL enforcement would deny", syntax::lenient("[options]"),
        "Lists requests that were accepted only because acl.enforce is false or tokenless agents "
        "are allowed. Each server counts since it started.",
        "$0 acl refused", refused},

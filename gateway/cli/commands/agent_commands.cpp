@@ -143,8 +143,6 @@ int info(command_context& ctx) {
 int leave(command_context& ctx) {
   if (const auto done = ctx.parse())
     return *done;
-  if (!ctx.flags.rest().empty())
-    return ctx.fail("Too many arguments (expected 0)");
   const auto answer = ctx.client.expect("PUT", "/v1/agent/leave");
   if (!answer)
     return failed_request(ctx, "Error leaving", answer.error());
@@ -218,6 +216,8 @@ int version(command_context& ctx) {
   }
   if (format != "pretty")
     return ctx.fail(fmt::format("Invalid format value: {}", format));
+  if (ctx.program.starts_with("troupe"))
+    ctx.out(fmt::format("troupe {}\n", messages::troupe_version));
   ctx.out(
       fmt::format("Consul v{}\nRevision troupe-{}\n"
                   "Protocol 2 spoken by default, understands 2 to 3\n",
@@ -229,28 +229,28 @@ int version(command_context& ctx) {
 
 std::vector<command> agent_commands() {
   return {
-      {"members", "List the members of the cluster", "[options]",
+      {"members", "List the members of the cluster", syntax::lenient("[options]"),
        "Lists the members of the agent's gossip pool. Exits with 2 if no member matches.",
        "$0 members\n$0 members -status='failed|left'", members},
-      {"info", "Show the agent's runtime statistics", "[options]",
+      {"info", "Show the agent's runtime statistics", syntax::lenient("[options]"),
        "Shows the agent's Raft, gossip and runtime statistics for troubleshooting.", "$0 info",
        info},
-      {"leave", "Leave the cluster gracefully and shut down", "[options]",
+      {"leave", "Leave the cluster gracefully and shut down", syntax::strict("[options]"),
        "Makes the agent leave the cluster gracefully and shut down. Other members see it as left "
        "instead of failed.",
        "$0 leave", leave},
-      {"reload", "Reload the agent's configuration", "[options]",
+      {"reload", "Reload the agent's configuration", syntax::lenient("[options]"),
        "Makes the agent reload its configuration files, like SIGHUP. Reloadable settings, such as "
        "services, checks and the log level, take effect immediately. Changed settings that require "
        "a restart are listed on standard error.",
        "$0 reload", reload},
-      {"monitor", "Stream the agent's log", "[options]",
+      {"monitor", "Stream the agent's log", syntax::lenient("[options]"),
        "Streams the agent's log until interrupted. The level is independent of the agent's own log "
        "level.",
        "$0 monitor -log-level=debug", monitor},
-      {"version", "Print the version", "[options]",
-       "Prints the Consul version that this program is compatible with, and the troupe release as "
-       "the revision.",
+      {"version", "Print the version", syntax::lenient("[options]"),
+       "Prints the troupe release, and the Consul version that it is compatible with. Called as "
+       "`consul`, it shows the release only as the revision.",
        "$0 version -format=json", version},
   };
 }

@@ -57,11 +57,13 @@ int set_authority(command_context& ctx) {
 
 std::vector<command> authority_commands() {
   return {
-      {"connect ca get-config", "Show the service mesh CA configuration", "[options]",
+      {"connect ca get-config", "Show the service mesh CA configuration",
+       syntax::lenient("[options]"),
        "Prints the configuration of the service mesh certificate authority (CA) as JSON: the "
        "provider and the certificate lifetimes.",
        "$0 connect ca get-config", show_authority},
-      {"connect ca set-config", "Update the service mesh CA configuration", "[options]",
+      {"connect ca set-config", "Update the service mesh CA configuration",
+       syntax::strict("[options]"),
        "Updates the configuration of the service mesh CA. A new private key rotates the root "
        "certificate without interrupting services.",
        "$0 connect ca set-config -config-file=ca.json", set_authority},

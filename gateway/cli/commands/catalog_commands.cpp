@@ -202,14 +202,16 @@ int services(command_context& ctx) {
 
 std::vector<command> catalog_commands() {
   return {
-      {"catalog datacenters", "List all known datacenters", "[options]",
+      {"catalog datacenters", "List all known datacenters", syntax::lenient("[options]"),
        "Lists the known datacenters, sorted by estimated round-trip time.",
        "$0 catalog datacenters", datacenters},
-      {"catalog nodes", "List the nodes in a datacenter", "[options]",
+      {"catalog nodes", "List the nodes in a datacenter", syntax::lenient("[options]"),
        "Lists the nodes in the catalog of a datacenter.", "$0 catalog nodes -service=web -detailed",
        nodes},
-      {"catalog services", "List the services in a datacenter", "[options]",
+      {"catalog services", "List the services in a datacenter", syntax::lenient("[options]"),
        "Lists the services in the catalog of a datacenter.", "$0 catalog services -tags", services},
+      {"services list", "List the services in a datacenter", syntax::lenient("[options]"),
+       "The same as `$0 catalog services`.", "$0 services list -tags", services},
   };
 }
 

@@ -290,8 +290,6 @@ int accept_cluster(command_context& ctx) {
       .add("timeout", &options.timeout, "Time to wait at each step for replicators or servers.");
   if (const auto done = ctx.parse())
     return *done;
-  if (!ctx.flags.rest().empty())
-    return ctx.usage_error("Error: this command takes no arguments");
   const auto preview = preview_discard(ctx.client);
   if (!preview)
     return failed_request(ctx, "Error looking for other clusters", preview.error());

@@ -13,8 +13,6 @@ constexpr const char* discard_path = "/v1/operator/cluster/discard";
 int adopt_cluster(command_context& ctx) {
   if (const auto done = ctx.parse())
     return *done;
-  if (!ctx.flags.rest().empty())
-    return ctx.usage_error("Error: this command takes no arguments");
   return request_adoption(ctx);
 }
 
@@ -23,8 +21,6 @@ int discard_cluster(command_context& ctx) {
   ctx.flags.add("force", &force, "Discard CLUSTER even if it is a later recovery of this one.");
   if (const auto done = ctx.parse())
     return *done;
-  if (ctx.flags.rest().size() != 1)
-    return ctx.usage_error("Error: expected one argument, the cluster to discard");
   const auto& cluster = ctx.flags.rest().front();
   const auto preview = preview_discard(ctx.client);
   if (!preview)
@@ -41,8 +37,6 @@ int discard_cluster(command_context& ctx) {
 int forget_cluster(command_context& ctx) {
   if (const auto done = ctx.parse())
     return *done;
-  if (!ctx.flags.rest().empty())
-    return ctx.usage_error("Error: this command takes no arguments");
   if (const auto response = ctx.client.expect("PUT", "/v1/agent/cluster/forget"); !response)
     return failed_request(
         ctx, "Error forgetting the cluster (in an outage, use the agent_recovery token)",
@@ -93,7 +87,7 @@ int request_adoption(const command_context& ctx) {
 std::vector<command> cluster_commands() {
   return {
       {"operator cluster accept", "Make servers, agents and replicators follow this cluster",
-       "[options]",
+       syntax::strict("[options]"),
        "Run it on a server of the cluster to keep, after a rebuild, a restore, a rollback or a "
        "split. The servers of other clusters in the gossip pool set their data aside and join, "
        "agents follow, a rollback notice is cleared, and the replicators that stopped because this "
@@ -103,20 +97,21 @@ std::vector<command> cluster_commands() {
        "may be repeated. The token needs operator:write in all these clusters.",
        "$0 operator cluster accept -dry-run\n$0 operator cluster accept -copy-back",
        accept_cluster},
-      {"operator cluster adopt", "Make agents accept a rebuilt cluster", "[options]",
+      {"operator cluster adopt", "Make agents accept a rebuilt cluster",
+       syntax::strict("[options]"),
        "Agents that knew an earlier cluster treat a new one as an outage until it is restored from "
        "a snapshot. This makes them accept it without one. It changes no data, so first write the "
        "intentions, tokens and keys that applications need.",
        "$0 operator cluster adopt", adopt_cluster},
       {"operator cluster discard", "Give up a second cluster in the gossip pool",
-       "[options] CLUSTER",
+       syntax::strict("[options] CLUSTER"),
        "Run it on the cluster to keep. The servers of CLUSTER, which `$0 status` names, set their "
        "data aside and join this cluster, and their agents follow. The token needs operator:write "
        "in both clusters. It first prints how many writes that drops. Without -force it refuses to "
        "discard a later recovery of this cluster.",
        "$0 operator cluster discard 5d41402abc4b2a77", discard_cluster},
       {"operator cluster forget", "Make one agent accept an older state or another cluster",
-       "[options]",
+       syntax::strict("[options]"),
        "The agent forgets which cluster it follows and what it has seen of it. Revoked tokens and "
        "intentions may then work again there. The token needs agent:write.",
        "$0 operator cluster forget", forget_cluster},

@@ -127,10 +127,6 @@ int write_entry(command_context& ctx) {
   only.add_to(ctx.flags);
   if (const auto done = ctx.parse())
     return *done;
-  if (ctx.flags.rest().size() != 1)
-    return ctx.fail(
-        "Must provide exactly one positional argument to specify the config entry to "
-        "write");
   const auto entry = entry_in(ctx.flags.rest().front(), ctx);
   if (!entry)
     return 1;
@@ -253,7 +249,7 @@ int copy_all_entries(command_context& ctx) {
   ctx.flags.add("source", &source, "The datacenter to copy from. Required.");
   if (const auto done = ctx.parse())
     return *done;
-  if (source.empty() || !ctx.flags.rest().empty())
+  if (source.empty())
     return ctx.usage_error("Error: name the datacenter to copy from with -source");
   return copy_config_entries(ctx, source);
 }
@@ -283,24 +279,25 @@ int copy_config_entries(const command_context& ctx, const std::string& source) {
 
 std::vector<command> config_commands() {
   return {
-      {"config read", "Show a config entry", "[options]",
+      {"config read", "Show a config entry", syntax::lenient("[options]"),
        "Prints a config entry as JSON, in a form that `$0 config write` accepts.",
        "$0 config read -kind=service-resolver -name=web", read_entry},
-      {"config list", "List config entries", "[options]",
+      {"config list", "List config entries", syntax::lenient("[options]"),
        "Lists the names of the config entries of one kind.",
        "$0 config list -kind=service-resolver", list_entries},
-      {"config write", "Create or update a config entry", "[options] FILE",
+      {"config write", "Create or update a config entry", syntax::strict("[options] FILE"),
        "Writes the config entry in an HCL or JSON file; - reads standard input. Supported kinds: "
        "service-defaults, proxy-defaults, service-router, service-splitter, service-resolver, "
        "service-intentions, ingress-gateway, terminating-gateway, api-gateway, http-route, "
        "tcp-route, inline-certificate, file-system-certificate, jwt-provider, exported-services "
        "and mesh.",
        "$0 config write web.hcl\n$0 config write -cas -modify-index=123 web.hcl", write_entry},
-      {"config delete", "Delete a config entry", "[options]",
+      {"config delete", "Delete a config entry", syntax::strict("[options]"),
        "Deletes the config entry given by -kind and -name, or by -filename.",
        "$0 config delete -kind=service-resolver -name=web\n$0 config delete -filename=web.hcl",
        delete_entry},
-      {"config copy", "Copy all config entries from another datacenter", "[options]",
+      {"config copy", "Copy all config entries from another datacenter",
+       syntax::strict("[options]"),
        "Writes a secondary's config entries of every kind to the primary datacenter, in dependency "
        "order. Use it after the primary was rebuilt, while replication is stopped. It replaces "
        "entries of the same name, deletes none, and exits with 1 unless all were copied.",

@@ -214,9 +214,8 @@ int run_connect_envoy(const host_network& host, command_context& ctx) {
   given.declare(ctx.flags);
   if (const auto done = ctx.parse())
     return *done;
-  if (!ctx.flags.rest().empty() && !ctx.flags.rest().front().starts_with('-'))
-    return ctx.fail(fmt::format("Unexpected argument {}. Envoy's own options go after --.",
-                                messages::go_quote(ctx.flags.rest().front())));
+  if (given.bootstrap && !ctx.flags.rest().empty())
+    ctx.err("Warning: -bootstrap ignores the options after --\n");
   if (given.mesh_gateway && given.gateway.empty())
     given.gateway = "mesh";
   if (const auto why = given.conflict(); !why.empty())
@@ -243,7 +242,8 @@ int run_connect_envoy(const host_network& host, command_context& ctx) {
 
 std::vector<command> envoy_commands(const host_network& host) {
   return {
-      {"connect envoy", "Run Envoy as a sidecar or gateway", "[options] [-- ENVOY_OPTIONS]",
+      {"connect envoy", "Run Envoy as a sidecar or gateway",
+       syntax::strict("[options] [-- ENVOY_OPTIONS]"),
        "Generates the bootstrap configuration of a registered proxy and runs Envoy with it, or "
        "prints it. Envoy gets the rest of its configuration from the agent's gRPC listener. The "
        "ACL token needs service:write on the service or gateway.",

@@ -31,8 +31,6 @@ int event(command_context& ctx) {
     return *done;
   if (name.empty())
     return ctx.usage_error("Event name must be specified");
-  if (ctx.flags.rest().size() > 1)
-    return ctx.usage_error("Too many command line arguments.");
   api_client::parameters query;
   for (const auto& [parameter, value] :
        {std::pair{"node", &node}, std::pair{"service", &service}, std::pair{"tag", &tag}}) {
@@ -112,8 +110,6 @@ int rtt(command_context& ctx) {
   if (const auto done = ctx.parse())
     return *done;
   auto nodes = ctx.flags.rest();
-  if (nodes.empty() || nodes.size() > 2)
-    return ctx.usage_error("One or two node names must be specified");
   if (nodes.size() == 1) {
     const auto own = find_own_agent(ctx.client);
     if (!own)
@@ -139,11 +135,12 @@ int rtt(command_context& ctx) {
 
 std::vector<command> event_commands() {
   return {
-      {"event", "Fire a user event", "[options] -name NAME [PAYLOAD]",
+      {"event", "Fire a user event", syntax::strict("[options] -name=NAME [PAYLOAD]"),
        "Broadcasts a user event to the agents of a datacenter over gossip. Watches of type event "
        "receive it. Delivery is best effort.",
        "$0 event -name=deploy v42", event},
-      {"rtt", "Estimate the round-trip time between nodes", "[options] NODE1 [NODE2]",
+      {"rtt", "Estimate the round-trip time between nodes",
+       syntax::strict("[options] NODE1 [NODE2]"),
        "Estimates the round-trip time between two nodes from their network coordinates. NODE2 "
        "defaults to the agent's node.",
        "$0 rtt web-1 web-2", rtt},

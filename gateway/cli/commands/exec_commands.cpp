@@ -87,7 +87,7 @@ int exec(command_context& ctx) {
 }  // namespace
 
 std::vector<command> exec_commands() {
-  return {{"exec", "Run a command on remote nodes", "[options] [-|COMMAND...]",
+  return {{"exec", "Run a command on remote nodes", syntax::strict("[options] [-|COMMAND...]"),
            "Runs a command on the selected nodes and prints their output. With -, runs the script "
            "read from standard input. Only agents with disable_remote_exec = false run it. Exits "
            "with 2 if it fails on any node.",

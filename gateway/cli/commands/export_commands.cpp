@@ -297,7 +297,7 @@ int list_imported(command_context& ctx) {
 
 std::vector<command> export_commands() {
   return {
-      {"services export", "Export a service to cluster peers", "[options]",
+      {"services export", "Export a service to cluster peers", syntax::strict("[options]"),
        "Adds a service to the exported-services config entry. The named peers can then "
        "discover it, and reach it through a mesh gateway if intentions allow. A peering or service "
        "that does not exist gets a warning.\n\nWith -remove, the exit code is 1 if the service was "
@@ -305,10 +305,10 @@ std::vector<command> export_commands() {
        "$0 services export -name=web -consumer-peers=east,west\n"
        "$0 services export -name=web -consumer-peers=west -remove",
        export_service},
-      {"services exported-services", "List exported services", "[options]",
+      {"services exported-services", "List exported services", syntax::lenient("[options]"),
        "Lists the services in the exported-services config entry, with their consumer peers.",
        "$0 services exported-services -format=json", list_exported},
-      {"services imported-services", "List imported services", "[options]",
+      {"services imported-services", "List imported services", syntax::lenient("[options]"),
        "Lists the services that cluster peers export to this cluster.",
        "$0 services imported-services -filter='SourcePeer == east'", list_imported},
   };

@@ -121,8 +121,6 @@ int expose_service(command_context& ctx) {
       .add("host", &wanted.hosts, "Host name that routes to the service. Can be repeated.");
   if (const auto done = ctx.parse())
     return *done;
-  if (!ctx.flags.rest().empty())
-    return ctx.usage_error("Should have no non-flag arguments.");
   const char* mistake = nullptr;
   if (wanted.service.empty())
     mistake = "A service name must be given via the -service flag.\n";
@@ -145,7 +143,7 @@ int expose_service(command_context& ctx) {
 
 std::vector<command> expose_commands() {
   return {
-      {"connect expose", "Expose a service through an ingress gateway", "[options]",
+      {"connect expose", "Expose a service through an ingress gateway", syntax::strict("[options]"),
        "Adds a service to a listener in the gateway's ingress-gateway config entry, and creates "
        "an intention that allows the gateway to reach it. It replaces a deny of that pair, but "
        "not L7 permissions.",

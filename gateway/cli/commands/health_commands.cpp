@@ -48,8 +48,6 @@ int list_instances(command_context& ctx) {
   ctx.add_format_flag();
   if (const auto done = ctx.parse())
     return *done;
-  if (!ctx.flags.rest().empty())
-    return ctx.usage_error("Error: name the service with -service");
   api_client::parameters query;
   lookup.add_to(query);
   if (!filter.empty())
@@ -81,8 +79,6 @@ int show_external_checks(command_context& ctx) {
   ctx.add_format_flag();
   if (const auto done = ctx.parse())
     return *done;
-  if (!ctx.flags.rest().empty())
-    return ctx.usage_error("Error: this command takes no arguments");
   const auto response = ctx.client.expect<json_object>("GET", "/v1/operator/external-checks");
   if (!response)
     return failed_request(ctx, "Error reading the external checks", response.error());
@@ -104,12 +100,13 @@ int show_external_checks(command_context& ctx) {
 
 std::vector<command> health_commands() {
   return {
-      {"catalog instances", "List service instances with their health", "[options]",
+      {"catalog instances", "List service instances with their health", syntax::strict("[options]"),
        "Lists the instances of all services, or of one. With -service, -datacenter can\n"
        "be * or a list. Exits with 2 if the result is partial.",
        "$0 catalog instances -passing\n$0 catalog instances -service=web -datacenter='*'",
        list_instances},
-      {"operator external-checks", "Show the agents that check external nodes", "[options]",
+      {"operator external-checks", "Show the agents that check external nodes",
+       syntax::strict("[options]"),
        "Shows how the checks of external nodes are shared among agents. Exits with 2\n"
        "unless all of them are running.",
        "$0 operator external-checks", show_external_checks},

@@ -33,11 +33,7 @@ struct audit_request {
   std::optional<int> parse(command_context& ctx) {
     ctx.flags.add("destination", &destination, "Include only connections to this service.");
     ctx.add_format_flag();
-    if (const auto done = ctx.parse())
-      return done;
-    if (!ctx.flags.rest().empty())
-      return ctx.usage_error("Error: this command takes no arguments");
-    return std::nullopt;
+    return ctx.parse();
   }
 
   api_client::parameters query() const {
@@ -164,11 +160,13 @@ int suggest(command_context& ctx) {
 
 std::vector<command> intention_audit_commands() {
   return {
-      {"intention observed", "List the connections that proxies have observed", "[options]",
+      {"intention observed", "List the connections that proxies have observed",
+       syntax::strict("[options]"),
        "Lists which services have connected to which in this datacenter, as reported\n"
        "by proxies with audit_connections = true in their Config.",
        "$0 intention observed\n$0 intention observed -clear -destination=db", show_observed},
-      {"intention suggest", "Suggest intentions for the observed traffic", "[options]",
+      {"intention suggest", "Suggest intentions for the observed traffic",
+       syntax::strict("[options]"),
        "Prints the commands that would allow exactly the observed, allowed traffic\n"
        "under default deny. It reads all datacenters unless -datacenter names one,\n"
        "and fails if one is unreachable or ACLs hide a connection. Denied pairs\n"

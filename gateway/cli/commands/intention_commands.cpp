@@ -139,8 +139,6 @@ result<intention_rows> intentions_of_file(const std::string& file, const termina
 
 result<intention_rows> intentions_of_files(const word_list& files, const create_options& options,
                                            const terminal& with) {
-  if (files.empty())
-    return failure{errc::bad_request, "Must specify at least one file"};
   if (options.allow || options.deny || !options.meta.empty())
     return failure{errc::bad_request, "-allow, -deny and -meta cannot be used with -file"};
   intention_rows all;
@@ -246,8 +244,6 @@ int get_intention(command_context& ctx) {
   if (const auto done = ctx.parse())
     return *done;
   const auto& names = ctx.flags.rest();
-  if (names.empty() || names.size() > 2)
-    return complain(ctx, "command requires exactly 1 or 2 arguments");
   const auto found = find_intention(ctx.client, names);
   if (!found)
     return failed_request(ctx, "Error reading the intention", found.error());
@@ -280,8 +276,6 @@ result<typed_response<confirmation>> remove_intention(const api_client& client,
 int delete_intention(command_context& ctx) {
   if (const auto done = ctx.parse())
     return *done;
-  if (ctx.flags.rest().empty() || ctx.flags.rest().size() > 2)
-    return complain(ctx, "command requires exactly 1 or 2 arguments");
   ctx.client.never_stale();
   if (const auto deleted = remove_intention(ctx.client, ctx.flags.rest(), ctx); !deleted)
     return failed_request(ctx, "Error deleting the intention", deleted.error());
@@ -298,8 +292,6 @@ int match_intentions(command_context& ctx) {
            "Match the service as the destination. This is the default.");
   if (const auto done = ctx.parse())
     return *done;
-  if (ctx.flags.rest().size() != 1)
-    return complain(ctx, "Error: command requires exactly one argument: src or dst");
   if (by_source && by_destination)
     return complain(ctx, "Error: only one of -source or -destination may be specified");
   const auto answer = ctx.client.expect<json_object>(
@@ -327,9 +319,6 @@ int check_connection(command_context& ctx) {
   if (const auto done = ctx.parse())
     return *done == 0 ? 0 : check_failed;
   const auto& names = ctx.flags.rest();
-  if (names.size() != 2)
-    return complain(ctx, "Error: command requires exactly two arguments: src and dst",
-                    check_failed);
   auto query = pair_query(names[0], names[1]);
   if (explains)
     query.emplace_back("explain", "");
@@ -354,28 +343,31 @@ int check_connection(command_context& ctx) {
 std::vector<command> intention_commands() {
   std::vector<command> all = {
       {"intention create", "Allow or deny connections between two services",
-       "[options] SRC DST | -file FILE...",
+       syntax::strict("[options] SRC DST | -file FILE..."),
        "Creates an intention from SRC to DST; * matches every service. With -file, each file "
        "contains one intention in JSON, or an array of them.",
        "$0 intention create web db\n$0 intention create -deny -replace '*' db", create_intention},
-      {"intention list", "List intentions", "[options]",
+      {"intention list", "List intentions", syntax::lenient("[options]"),
        "Lists the intentions, highest precedence first. Exits with 2 if there are\nnone.",
        "$0 intention list", list_intentions},
-      {"intention get", "Show an intention", "[options] SRC DST | ID",
+      {"intention get", "Show an intention", syntax::strict("[options] SRC DST | ID"),
        "Shows the intention with exactly this source and destination, or this ID.",
        "$0 intention get web db\n$0 intention get peer:east/web db", get_intention},
-      {"intention delete", "Delete an intention", "[options] SRC DST | ID",
+      {"intention delete", "Delete an intention", syntax::strict("[options] SRC DST | ID"),
        "Deletes the intention with exactly this source and destination, or this ID.",
        "$0 intention delete web db", delete_intention},
-      {"intention match", "List the intentions that apply to a service", "[options] SERVICE",
+      {"intention match", "List the intentions that apply to a service",
+       syntax::strict("[options] SERVICE"),
        "Lists the intentions that apply to a destination or a source, in the order\n"
        "in which they are evaluated.",
        "$0 intention match db\n$0 intention match -source web", match_intentions},
-      {"intention check", "Check whether a connection is allowed", "[options] SRC DST",
+      {"intention check", "Check whether a connection is allowed",
+       syntax::strict("[options] SRC DST"),
        "Checks whether SRC may connect to DST. Exits with 0 if the connection is allowed, 1 if it "
        "is denied, and 2 on an error.",
        "$0 intention check web db\n$0 intention check peer:east/web db", check_connection<false>},
-      {"intention why", "Explain why a connection is allowed or denied", "[options] SRC DST",
+      {"intention why", "Explain why a connection is allowed or denied",
+       syntax::strict("[options] SRC DST"),
        "Names the intention or default policy that decides whether SRC may connect\n"
        "to DST, and what it overrides. Exits with 0 if it is allowed, 1 if it is\n"
        "denied, and 2 on an error.",

@@ -11,6 +11,7 @@
 #include "gateway/cli/commands/kv_target.hpp"
 #include "gateway/cli/json_text.hpp"
 #include "gateway/cli/kv_change/kv_scope.hpp"
+#include "gateway/cli/output_format.hpp"
 #include "gateway/cli/table.hpp"
 #include "messages/text/base64.hpp"
 
@@ -23,18 +24,17 @@ namespace json = boost::json;
 // What Consul's tables of one entry leave between the name and the value.
 constexpr std::size_t detail_gap = 6;
 
-// The key among the words behind the flags; there may be `most` of them.
-messages::result<std::string> key_argument(const std::vector<std::string>& rest, std::size_t most,
-                                           bool may_be_empty) {
-  using messages::errc;
-  using messages::failure;
-  if (rest.size() > most)
-    return failure{errc::bad_request, fmt::format("Too many arguments (expected {}, got {})",
-                                                  most == 1 ? "1" : "1 or 2", rest.size())};
-  std::string key = rest.empty() ? "" : rest.front();
-  if (key.empty() && !may_be_empty)
-    return failure{errc::bad_request, "Missing KEY argument"};
-  return key;
+constexpr const char* missing_key = "Error: missing KEY argument";
+
+// Empty: none was given.
+std::string key_argument(const command_context& ctx) {
+  return ctx.flags.rest().empty() ? "" : ctx.flags.rest().front();
+}
+
+// A 404 has no body.
+int show_kv_json(const http_answer& response, const terminal& with) {
+  show_json(response.status == 200 ? std::string_view(response.body) : "[]", with);
+  return 0;
 }
 
 std::string decoded_or_empty(const std::string& encoded) {
@@ -58,6 +58,7 @@ std::string key_of(const json::object& entry) {
 struct get_options {
   bool base64 = false;
   bool detailed = false;
+  bool as_json = false;
   bool keys = false;
   bool recurse = false;
   std::string separator = "/";
@@ -87,6 +88,8 @@ int get_keys(const api_client& client, const kv_target& target, const get_option
   const auto answer = client.expect<string_list>("GET", target.path, query, {}, {200, 404});
   if (!answer)
     return failed_request(with, "Error querying Consul agent", answer.error());
+  if (options.as_json)
+    return show_kv_json(*answer, with);
   for (const auto& each : answer->value)
     with.out(each + "\n");
   return 0;
@@ -98,6 +101,8 @@ int get_tree(const api_client& client, const kv_target& target, const get_option
       client.expect<object_list>("GET", target.path, {{"recurse", ""}}, {}, {200, 404});
   if (!answer)
     return failed_request(with, "Error querying Consul agent", answer.error());
+  if (options.as_json)
+    return show_kv_json(*answer, with);
   bool first = true;
   for (const auto& entry : answer->value) {
     if (!options.detailed) {
@@ -118,6 +123,8 @@ int get_one(const api_client& client, const kv_target& target, const get_options
   const auto& found = answer->value;
   if (found.empty())
     return wrong_usage(with, "No key exists at: " + target.key);
+  if (options.as_json)
+    return show_kv_json(*answer, with);
   const auto& entry = found.front();
   with.out(options.detailed ? details_of(entry, options) : value_of(entry, options.base64) + "\n");
   return 0;
@@ -137,6 +144,8 @@ int get_past(const command_context& ctx, std::string name, std::uint64_t index,
     return failed_kv_request(ctx, "Error reading the history", response.error());
   if (response->value.empty() && !options.recurse)
     return wrong_usage(ctx, fmt::format("No key existed at index {}: {}", index, name));
+  if (options.as_json)
+    return show_kv_json(*response, ctx);
   for (const auto& entry : response->value)
     ctx.out((options.recurse ? key_of(entry) + ":" : "") + value_of(entry, options.base64) + "\n");
   return 0;
@@ -156,21 +165,38 @@ int kv_get(command_context& ctx) {
       .add("separator", &options.separator,
            "With -keys: list key names only up to this separator.");
   how.add_flag(ctx.flags);
+  ctx.add_format_flag("Output format: pretty, or json for the API's list, with values in Base64.");
   if (const auto done = ctx.parse())
     return *done;
+  options.as_json = ctx.is_json();
   how.is_prefix = options.recurse || options.keys;
-  const auto key = key_argument(ctx.flags.rest(), 1, how.is_prefix);
-  if (!key)
-    return wrong_usage(ctx, key.error().detail);
+  const auto key = key_argument(ctx);
+  if (key.empty() && !how.is_prefix)
+    return ctx.usage_error(missing_key);
   if (at)
-    return get_past(ctx, *key, *at, options);
-  const auto target = find_kv_target(ctx.client, *key, how, ctx);
+    return get_past(ctx, key, *at, options);
+  const auto target = find_kv_target(ctx.client, key, how, ctx);
   if (!target)
     return failed_request(ctx, "Error querying Consul agent", target.error());
   if (options.keys && !(options.recurse && options.detailed))
     return get_keys(ctx.client, *target, options, ctx);
   return options.recurse ? get_tree(ctx.client, *target, options, ctx)
                          : get_one(ctx.client, *target, options, ctx);
+}
+
+int kv_list(command_context& ctx) {
+  get_options options;
+  kv_argument how{.is_prefix = true};
+  ctx.flags.add("recurse", &options.recurse, "List the keys of all levels.");
+  how.add_flag(ctx.flags);
+  ctx.add_format_flag();
+  if (const auto done = ctx.parse())
+    return *done;
+  options.as_json = ctx.is_json();
+  const auto target = find_kv_target(ctx.client, key_argument(ctx), how, ctx);
+  if (!target)
+    return failed_request(ctx, "Error querying Consul agent", target.error());
+  return get_keys(ctx.client, *target, options, ctx);
 }
 
 struct put_options {
@@ -217,9 +243,7 @@ int kv_put(command_context& ctx) {
   how.add_flag(ctx.flags);
   if (const auto done = ctx.parse())
     return *done;
-  const auto key = key_argument(ctx.flags.rest(), 2, false);
-  if (!key)
-    return wrong_usage(ctx, key.error().detail);
+  const auto key = key_argument(ctx);
   if ((options.acquire || options.release) && options.session.empty())
     return wrong_usage(ctx, fmt::format("Missing -session (required with -{})",
                                         options.acquire ? "acquire" : "release"));
@@ -243,7 +267,7 @@ int kv_put(command_context& ctx) {
     query.emplace_back("release", options.session);
   if (!options.ttl.empty())
     query.emplace_back("ttl", options.ttl);
-  const auto target = find_kv_target(ctx.client, *key, how, ctx);
+  const auto target = find_kv_target(ctx.client, key, how, ctx);
   if (!target)
     return failed_request(ctx, "Error! Failed writing data", target.error());
   const auto answer = ctx.client.expect<bool>("PUT", target->path, query, *data);
@@ -267,9 +291,9 @@ int kv_delete(command_context& ctx) {
   how.add_flag(ctx.flags);
   if (const auto done = ctx.parse())
     return *done;
-  const auto key = key_argument(ctx.flags.rest(), 1, recurse);
-  if (!key)
-    return wrong_usage(ctx, key.error().detail);
+  const auto key = key_argument(ctx);
+  if (key.empty() && !recurse)
+    return ctx.usage_error(missing_key);
   if (cas && recurse)
     return wrong_usage(ctx, "Cannot specify both -cas and -recurse!");
   if (!cas && modify_index != 0)
@@ -282,9 +306,9 @@ int kv_delete(command_context& ctx) {
   if (recurse)
     query.emplace_back("recurse", "");
   how.is_prefix = recurse;
-  const auto target = find_kv_target(ctx.client, *key, how, ctx);
+  const auto target = find_kv_target(ctx.client, key, how, ctx);
   if (!target)
-    return failed_request(ctx, "Error! Did not delete key " + *key, target.error());
+    return failed_request(ctx, "Error! Did not delete key " + key, target.error());
   const auto answer = ctx.client.expect<bool>("DELETE", target->path, query);
   if (!answer)
     return failed_request(ctx, fmt::format("Error! Did not delete key {}", target->key),
@@ -313,10 +337,7 @@ int kv_export(command_context& ctx) {
   how.add_flag(ctx.flags);
   if (const auto done = ctx.parse())
     return *done;
-  const auto prefix = key_argument(ctx.flags.rest(), 1, true);
-  if (!prefix)
-    return wrong_usage(ctx, prefix.error().detail);
-  const auto target = find_kv_target(ctx.client, *prefix, how, ctx);
+  const auto target = find_kv_target(ctx.client, key_argument(ctx), how, ctx);
   if (!target)
     return failed_request(ctx, "Error querying Consul agent", target.error());
   const auto answer =
@@ -334,20 +355,23 @@ int kv_export(command_context& ctx) {
 
 std::vector<command> kv_commands() {
   return {
-      {"kv get", "Read or list keys in the KV store", "[options] [KEY_OR_PREFIX]",
+      {"kv get", "Read or list keys in the KV store", syntax::strict("[options] [KEY_OR_PREFIX]"),
        "Prints the value of a key, or with -recurse or -keys the entries under a prefix. Exits "
        "with 1 if a single key does not exist.",
        "$0 kv get app/limit\n$0 kv get -recurse app/", kv_get},
-      {"kv put", "Write a key to the KV store", "[options] KEY [DATA]",
+      {"kv list", "List key names in the KV store", syntax::strict("[options] [PREFIX]"),
+       "Lists the keys one level below a prefix, like `$0 kv get -keys`.", "$0 kv list app/",
+       kv_list},
+      {"kv put", "Write a key to the KV store", syntax::strict("[options] KEY [DATA]"),
        "Writes DATA to a key. DATA is the text itself, @FILE, or - for standard input.",
        "$0 kv put app/limit 10\n$0 kv put app/settings @settings.json", kv_put},
-      {"kv delete", "Delete keys from the KV store", "[options] KEY_OR_PREFIX",
+      {"kv delete", "Delete keys from the KV store", syntax::strict("[options] [KEY_OR_PREFIX]"),
        "Deletes a key, or with -recurse all keys under a prefix.",
        "$0 kv delete app/limit\n$0 kv delete -recurse app/", kv_delete},
-      {"kv export", "Export keys from the KV store as JSON", "[options] [PREFIX]",
+      {"kv export", "Export keys from the KV store as JSON", syntax::strict("[options] [PREFIX]"),
        "Prints all entries under a prefix as JSON, for `$0 kv import`.",
        "$0 kv export app/ > app.json", kv_export},
-      {"kv import", "Import keys into the KV store from JSON", "[options] DATA",
+      {"kv import", "Import keys into the KV store from JSON", syntax::strict("[options] DATA"),
        "Imports the output of `$0 kv export`. DATA is the JSON text, @FILE, or - for standard "
        "input. Keys that have expired are skipped.",
        "$0 kv import @app.json", kv_import},

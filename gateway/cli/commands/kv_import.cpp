@@ -157,10 +157,6 @@ int kv_import(command_context& ctx) {
   if (const auto done = ctx.parse())
     return *done;
   const auto& words = ctx.flags.rest();
-  if (words.empty())
-    return wrong_usage(ctx, "Missing DATA argument");
-  if (words.size() > 1)
-    return wrong_usage(ctx, fmt::format("Too many arguments (expected 1, got {})", words.size()));
   const bool from_file = words.front().starts_with('@');
   const auto name = from_file ? words.front().substr(1) : std::string("data");
   auto data = data_argument(words.front(), ctx);

@@ -103,8 +103,7 @@ int kv_quota(command_context& ctx) {
       .add("bytes", &bytes,
            "The most bytes of keys and values, such as 10MiB or 1GB. 0 is no limit.")
       .add("keys", &keys, "The most keys. 0 is no limit.")
-      .add("delete", &deletes, "Delete the quota. The keys stay.")
-      .allow_after_arguments();
+      .add("delete", &deletes, "Delete the quota. The keys stay.");
   ctx.add_format_flag();
   if (const auto done = ctx.parse())
     return *done;
@@ -112,7 +111,7 @@ int kv_quota(command_context& ctx) {
   const bool sets = bytes || keys;
   if (rest.empty() && !sets && !deletes)
     return list_quotas(ctx, std::nullopt);
-  if (rest.size() != 1 || rest.front().empty())
+  if (rest.empty() || rest.front().empty())
     return wrong_usage(ctx, "give one folder, or / for all keys");
   const auto prefix = folder_scope(rest.front()).name();
   if (deletes)
@@ -134,7 +133,7 @@ int kv_quota(command_context& ctx) {
 std::vector<command> kv_quota_commands() {
   return {
       {"kv quota", "Limit the size of a prefix, or list the quotas and their usage",
-       "[options] [PREFIX]",
+       syntax::strict("[options] [PREFIX]"),
        "Writes that would take the prefix beyond its quota are refused. Deletes, and writes that "
        "do not grow it, never are. A limit that you omit stays as it is, and quotas may nest. "
        "Changing one needs operator:write.",

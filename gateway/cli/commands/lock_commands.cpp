@@ -47,11 +47,9 @@ struct lock_wishes {
   }
 
   // Empty: nothing is wrong.
-  std::string fault(const std::vector<std::string>& words) const {
+  std::string fault() const {
     if (limit <= 0)
       return "Lock holder limit must be positive";
-    if (words.size() < 2)
-      return "Key prefix and child command must be specified";
     if (timeout.count() < 0)
       return "Timeout must be positive";
     if (retries < 0)
@@ -166,7 +164,7 @@ int lock(command_context& ctx) {
   if (const auto done = ctx.parse())
     return *done;
   auto words = ctx.flags.rest();
-  if (const auto fault = wanted.fault(words); !fault.empty())
+  if (const auto fault = wanted.fault(); !fault.empty())
     return ctx.usage_error(fault);
   const auto prefix = words.front().substr(words.front().starts_with('/') ? 1 : 0);
   words.erase(words.begin());
@@ -186,7 +184,7 @@ int lock(command_context& ctx) {
 
 std::vector<command> lock_commands() {
   return {
-      {"lock", "Run a command while holding a lock", "[options] PREFIX CHILD...",
+      {"lock", "Run a command while holding a lock", syntax::strict("[options] PREFIX CHILD..."),
        "Acquires the lock at a KV prefix, runs the child with CONSUL_LOCK_HELD=true in its "
        "environment, and releases the lock once every process of the job has exited, including "
        "background processes. A daemon that detaches with setsid is not part of the "

@@ -127,7 +127,8 @@ int maint(command_context& ctx) {
 }  // namespace
 
 std::vector<command> maint_commands() {
-  return {{"maint", "Control node or service maintenance mode", "[options]",
+  return {{"maint", "Control node or service maintenance mode",
+           syntax::lenient("[options]", {"enable", "disable"}),
            "Puts a node or a service instance into maintenance mode, which excludes it from DNS "
            "responses and from queries for healthy instances. Without -enable or -disable, lists "
            "what is in maintenance mode and why.",

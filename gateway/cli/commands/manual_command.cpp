@@ -1,5 +1,6 @@
 #include "gateway/cli/commands/manual_command.hpp"
 
+#include <set>
 #include <sstream>
 
 #include "gateway/cli/command_context.hpp"
@@ -44,8 +45,6 @@ std::string manual_section(std::string_view page, std::string_view anchor) {
 int print_manual(command_context& ctx) {
   if (const auto done = ctx.parse_without_client())
     return *done;
-  if (ctx.flags.rest().size() > 1)
-    return ctx.usage_error("manual takes at most one page");
   const std::string wanted = ctx.flags.rest().empty() ? "README" : ctx.flags.rest().front();
   const auto name = wanted.substr(0, wanted.find('#'));
   const auto page = ui::find_manual_page(name.ends_with(".md") ? name : name + ".md").value_or("");
@@ -60,10 +59,23 @@ int print_manual(command_context& ctx) {
 
 }  // namespace
 
+std::vector<std::string> manual_pages() {
+  const auto contents = ui::find_manual_page("README.md").value_or("");
+  std::set<std::string> pages;
+  for (auto end = contents.find(".md"); end != std::string_view::npos;
+       end = contents.find(".md", end + 1)) {
+    const auto start = contents.rfind('(', end) + 1;
+    const std::string name(contents.substr(start, end - start));
+    if (ui::find_manual_page(name + ".md"))
+      pages.insert(name);
+  }
+  return {pages.begin(), pages.end()};
+}
+
 command manual_command() {
   return {"manual",
           "Print a page of the manual",
-          "[PAGE[#SECTION]]",
+          syntax::strict("[PAGE[#SECTION]]"),
           "Prints a page or a section of the built-in manual, as Markdown. Without one, it prints "
           "the contents.",
           "$0 manual dns\n$0 manual recovery.md#quorum-loss",

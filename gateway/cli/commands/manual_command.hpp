@@ -7,4 +7,7 @@ namespace troupe::gateway::cli {
 
 command manual_command();
 
+// The pages that the contents link to, without ".md".
+std::vector<std::string> manual_pages();
+
 }  // namespace troupe::gateway::cli

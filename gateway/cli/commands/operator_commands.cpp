@@ -322,25 +322,29 @@ int state(command_context& ctx) {
 
 std::vector<command> operator_commands() {
   return {
-      {"operator raft list-peers", "List the Raft peers", "[options]",
+      {"operator raft list-peers", "List the Raft peers", syntax::lenient("[options]"),
        "Lists the servers in the Raft configuration and how far each trails the leader. Use -stale "
        "if the cluster has no leader.",
        "$0 operator raft list-peers", list_peers},
-      {"operator raft remove-peer", "Remove a server from the Raft configuration", "[options]",
+      {"operator raft remove-peer", "Remove a server from the Raft configuration",
+       syntax::strict("[options]"),
        "Removes a permanently failed server from the Raft configuration. If `$0 members` still "
        "lists it, use `$0 force-leave` instead. The leader refuses unless a majority of the "
        "remaining voters responds.",
        "$0 operator raft remove-peer -address=10.0.0.3:8300", remove_peer},
-      {"operator raft transfer-leader", "Transfer Raft leadership to another server", "[options]",
-       "Transfers Raft leadership to another voter.", "$0 operator raft transfer-leader",
-       transfer_leader},
-      {"operator autopilot get-config", "Show the Autopilot configuration", "[options]",
+      {"operator raft transfer-leader", "Transfer Raft leadership to another server",
+       syntax::strict("[options]"), "Transfers Raft leadership to another voter.",
+       "$0 operator raft transfer-leader", transfer_leader},
+      {"operator autopilot get-config", "Show the Autopilot configuration",
+       syntax::lenient("[options]"),
        "Shows the thresholds for server health and dead server cleanup.",
        "$0 operator autopilot get-config", get_config},
-      {"operator autopilot set-config", "Update the Autopilot configuration", "[options]",
+      {"operator autopilot set-config", "Update the Autopilot configuration",
+       syntax::strict("[options]"),
        "Updates the specified Autopilot settings. The others keep their values.",
        "$0 operator autopilot set-config -cleanup-dead-servers=false", set_config},
-      {"operator autopilot state", "Show server health and failure tolerance", "[options]",
+      {"operator autopilot state", "Show server health and failure tolerance",
+       syntax::lenient("[options]"),
        "Shows the health of each server, and how many servers can fail without loss of quorum.",
        "$0 operator autopilot state -format=json", state},
   };

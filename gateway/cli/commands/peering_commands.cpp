@@ -31,8 +31,6 @@ struct peering_flags {
       return done;
     if (name.empty())
       return ctx.usage_error("Missing the required -name flag");
-    if (!ctx.flags.rest().empty())
-      return ctx.usage_error("This command takes no arguments");
     return std::nullopt;
   }
 
@@ -234,29 +232,31 @@ int delete_peering(command_context& ctx) {
 std::vector<command> peering_commands() {
   return {
       {"peering generate-token", "Generate a token for another cluster to peer with this one",
-       "[options]",
+       syntax::strict("[options]"),
        "Creates a peering, or replaces its unused token. The token is a secret that works once, "
        "for seven days. Pass it to `$0 peering establish` in the other cluster, whose servers "
        "must reach this cluster's gRPC TLS port.",
        "$0 peering generate-token -name=east\n"
        "$0 peering generate-token -name=east -server-external-addresses=lb.example.com:8503",
        generate_peering_token},
-      {"peering establish", "Peer with the cluster that generated a token", "[options]",
+      {"peering establish", "Peer with the cluster that generated a token",
+       syntax::strict("[options]"),
        "Redeems a peering token at the other cluster's servers. From then on this cluster's "
        "leader keeps a connection to them, over which both sides export their services.",
        "$0 peering establish -name=west -peering-token=@west.token", establish_peering},
-      {"peering list", "List peerings", "[options]",
+      {"peering list", "List peerings", syntax::lenient("[options]"),
        "Lists the peerings with their state, service counts and lag. Their problems go to "
        "standard error.",
        "$0 peering list", list_peerings},
-      {"peering read", "Show a peering", "[options]",
+      {"peering read", "Show a peering", syntax::strict("[options]"),
        "Shows a peering's state and problem, its peer, and the figures of its connection.",
        "$0 peering read -name=west", read_peering},
-      {"peering delete", "Delete a peering", "[options]",
+      {"peering delete", "Delete a peering", syntax::strict("[options]"),
        "Closes the connection and notifies the peer. Both clusters remove what they have imported. "
        "An unknown name is reported on standard error, with exit code 0.",
        "$0 peering delete -name=west", delete_peering},
-      {"peering exported-services", "List the services exported to a peer", "[options]",
+      {"peering exported-services", "List the services exported to a peer",
+       syntax::strict("[options]"),
        "Lists the services that an established peering exports, with wildcards resolved.",
        "$0 peering exported-services -name=west", list_peering_exports},
   };

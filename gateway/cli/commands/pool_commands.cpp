@@ -27,8 +27,6 @@ int join(command_context& ctx) {
                 "Join the WAN gossip pool, which federates the servers of all datacenters.");
   if (const auto done = ctx.parse())
     return *done;
-  if (ctx.flags.rest().empty())
-    return ctx.usage_error("At least one address to join must be specified.");
   int joined = 0;
   for (const auto& address : ctx.flags.rest()) {
     api_client::parameters query;
@@ -76,8 +74,6 @@ int force_leave(command_context& ctx) {
       .add("wan", &wan, "Act on the WAN gossip pool.");
   if (const auto done = ctx.parse())
     return *done;
-  if (ctx.flags.rest().size() != 1)
-    return ctx.usage_error("A single node name must be specified to force leave.");
   api_client::parameters query;
   if (prune)
     query.emplace_back("prune", "1");
@@ -193,7 +189,7 @@ int keyring(command_context& ctx) {
   if (const auto done = ctx.parse())
     return *done;
   if (options.actions() == 0)
-    return ctx.usage_error({});
+    return ctx.usage_error("One of -list, -list-primary, -install, -use and -remove is required");
   if (const auto why = misuse_of_keyring(options); !why.empty())
     return ctx.fail(why);
   api_client::parameters query;
@@ -228,20 +224,21 @@ int keygen(command_context& ctx) {
 
 std::vector<command> pool_commands() {
   return {
-      {"join", "Join the agent to a cluster", "[options] ADDRESS...",
+      {"join", "Join the agent to a cluster", syntax::strict("[options] ADDRESS..."),
        "Makes the agent join a cluster by contacting existing members at the given addresses. "
        "Fails only if none can be joined.",
        "$0 join 10.0.0.1", join},
-      {"force-leave", "Force a failed member into the left state", "[options] NODE",
+      {"force-leave", "Force a failed member into the left state", syntax::strict("[options] NODE"),
        "Marks a failed member as left, so that the cluster stops trying to reconnect to it. A "
        "server is also removed from the Raft configuration. A failed node that only the catalog "
        "still lists is deregistered, which also needs node:write.",
        "$0 force-leave web-3", force_leave},
-      {"keyring", "Manage gossip encryption keys", "[options]",
+      {"keyring", "Manage gossip encryption keys",
+       syntax::lenient("[options]", {"install", "use", "remove"}),
        "Lists or changes the gossip encryption keys of all members. To rotate the key, run "
        "-install and -use with the new key, then -remove with the old one.",
        "$0 keyring -list\n$0 keyring -install \"$NEW\" && $0 keyring -use \"$NEW\"", keyring},
-      {"keygen", "Generate a gossip encryption key", "",
+      {"keygen", "Generate a gossip encryption key", syntax::lenient(""),
        "Prints a random 32-byte key in Base64, for the agent's encrypt setting.",
        "$0 agent -encrypt \"$($0 keygen)\" -data-dir=/var/lib/troupe", keygen},
   };

@@ -192,8 +192,6 @@ int redirect_traffic(command_context& ctx) {
   given.declare(ctx.flags);
   if (const auto done = ctx.parse())
     return *done;
-  if (!ctx.flags.rest().empty())
-    return ctx.usage_error("Should have no non-flag arguments.");
   if (const auto why = given.conflict(); !why.empty())
     return ctx.fail(why);
   auto plan = plan_from_flags(given);
@@ -220,7 +218,8 @@ int redirect_traffic(command_context& ctx) {
 
 std::vector<command> redirect_commands() {
   return {
-      {"connect redirect-traffic", "Redirect TCP traffic through a transparent proxy", "[options]",
+      {"connect redirect-traffic", "Redirect TCP traffic through a transparent proxy",
+       syntax::strict("[options]"),
        "Installs packet filter rules that send all inbound and outbound TCP connections of a "
        "network namespace through its proxy. Run it in the application's own namespace, not the "
        "host's. It uses iptables, or nft if only that is in PATH, and needs CAP_NET_ADMIN. A "

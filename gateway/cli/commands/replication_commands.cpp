@@ -51,8 +51,6 @@ int show_replication(command_context& ctx) {
   ctx.add_format_flag();
   if (const auto done = ctx.parse())
     return *done;
-  if (!ctx.flags.rest().empty())
-    return ctx.usage_error("Error: this command takes no arguments");
   const auto response = ctx.client.expect<object_list>("GET", replication_path);
   if (!response)
     return failed_request(ctx, "Error reading the replication status", response.error());
@@ -120,7 +118,7 @@ int resume_replication(command_context& ctx) {
       .add("timeout", &timeout, "Time to wait for the replicators to compare both sides.");
   if (const auto done = ctx.parse())
     return *done;
-  if (source.empty() || !ctx.flags.rest().empty())
+  if (source.empty())
     return ctx.usage_error("Error: name the rebuilt datacenter with -source");
   source = messages::folded(source);
   const auto rows = await_replicators(ctx, source, !force, timeout);
@@ -155,11 +153,12 @@ int resume_replication(command_context& ctx) {
 std::vector<command> replication_commands() {
   return {
       {"operator replication status", "Show each replicator's state, lag and latest error",
-       "[options]",
+       syntax::strict("[options]"),
        "Shows the replicators of ACLs, config entries, the CA and keys that run in\n"
        "this datacenter. Exits with 2 unless all of them are ok.",
        "$0 operator replication status", show_replication},
-      {"operator replication resume", "Resume replication from a rebuilt datacenter", "[options]",
+      {"operator replication resume", "Resume replication from a rebuilt datacenter",
+       syntax::strict("[options]"),
        "Replicators stop when their source has a new cluster ID. This accepts the new\n"
        "ID, and the replicas then follow the rebuilt source. Without -force it\n"
        "refuses if that would remove data or change the trust domain. In the source,\n"

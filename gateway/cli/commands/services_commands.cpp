@@ -9,6 +9,7 @@
 #include "gateway/cli/api_client.hpp"
 #include "gateway/cli/command_context.hpp"
 #include "gateway/cli/json_text.hpp"
+#include "messages/go_compat/go_duration.hpp"
 #include "messages/hcl/config_text.hpp"
 #include "messages/json/json_encoder.hpp"
 #include "messages/limits/config.hpp"
@@ -110,6 +111,9 @@ struct service_flags {
   std::map<std::string, std::string> meta;
   std::map<std::string, std::string> tagged_addresses;
   std::map<std::string, std::string> tag_checks;
+  std::string check_http;
+  std::string check_tcp;
+  std::chrono::nanoseconds check_interval = std::chrono::seconds(10);
   std::string region;
   std::string zone;
 
@@ -133,6 +137,11 @@ struct service_flags {
     if (!region.empty() || !zone.empty())
       out["locality"] = json::object{{"region", region}, {"zone", zone}};
     json::array checks;
+    for (const auto& [type, target] : {std::pair{"HTTP", check_http}, {"TCP", check_tcp}}) {
+      if (!target.empty())
+        checks.emplace_back(
+            json::object{{type, target}, {"Interval", messages::to_go_duration(check_interval)}});
+    }
     for (const auto& [tag, url] : tag_checks)
       checks.emplace_back(
           json::object{{"CheckID", fmt::format("service:{}:{}", id.empty() ? name : id, tag)},
@@ -149,6 +158,11 @@ struct service_flags {
 int register_services(command_context& ctx) {
   service_flags given;
   ctx.flags.add("address", &given.address, "Address of the service. Default: the node's address.")
+      .add("check-http", &given.check_http,
+           "URL for a health check, which needs status 2xx to pass.")
+      .add("check-interval", &given.check_interval, "Interval of -check-http and -check-tcp.")
+      .add("check-tcp", &given.check_tcp,
+           "host:port for a health check, which passes if it can connect.")
       .add("id", &given.id, "ID of the service instance. Default: the service name.")
       .add("kind", &given.kind,
            "Kind of the service, such as connect-proxy. Default: a regular service.")
@@ -170,6 +184,12 @@ int register_services(command_context& ctx) {
   const bool from_files = !ctx.flags.rest().empty();
   if (from_files == !given.name.empty())
     return ctx.fail("Service registration requires at least one argument or flags.");
+  if (ctx.flags.given("check-interval") && given.check_http.empty() && given.check_tcp.empty())
+    return ctx.usage_error("Error: -check-interval needs -check-http or -check-tcp");
+  for (const auto& flag : ctx.flags.describe()) {
+    if (from_files && flag.heading.empty() && ctx.flags.given(flag.name))
+      ctx.err(fmt::format("Warning: -{} has no effect on services from files\n", flag.name));
+  }
   for (const auto& [tag, url] : given.tag_checks) {
     if (from_files || !actors::parse_target_url(url))
       return ctx.usage_error("Error: -tag-check needs -name, and the form tag=http://...");
@@ -227,11 +247,14 @@ int deregister_services(command_context& ctx) {
 
 std::vector<command> services_commands() {
   return {
-      {"services register", "Register services with the local agent", "[options] [FILE...]",
+      {"services register", "Register services with the local agent",
+       syntax::strict("[options] [FILE...]"),
        "Registers the services defined in HCL or JSON files, or one service described by flags.",
-       "$0 services register -name=web -port=8080 -tag=blue\n$0 services register web.json",
+       "$0 services register -name=web -port=8080 -tag=blue\n$0 services register web.json\n"
+       "$0 services register -name=web -port=8080 -check-http=http://localhost:8080/health",
        register_services},
-      {"services deregister", "Deregister services from an agent", "[options] [FILE...]",
+      {"services deregister", "Deregister services from an agent",
+       syntax::strict("[options] [FILE...]"),
        "Deregisters the services defined in HCL or JSON files, or the instance given by -id.",
        "$0 services deregister -id=web", deregister_services},
   };

@@ -58,8 +58,8 @@ int run_services_update(command_context& ctx) {
       .add("remove-meta", &given.remove_meta, "Metadata key to remove. Can be repeated.");
   if (const auto done = ctx.parse())
     return *done;
-  if (id.empty() || !ctx.flags.rest().empty())
-    return ctx.usage_error("Name the service with -id, and pass no arguments.");
+  if (id.empty())
+    return ctx.usage_error("Name the service with -id.");
   for (const auto& pair : given.meta) {
     if (pair.find('=') == std::string::npos)
       return ctx.usage_error(fmt::format("-meta needs key=value, got \"{}\".", pair));
@@ -82,7 +82,8 @@ int run_services_update(command_context& ctx) {
 
 std::vector<command> services_update_commands() {
   return {
-      {"services update", "Update the tags and metadata of a service", "[options] -id=ID",
+      {"services update", "Update the tags and metadata of a service",
+       syntax::strict("[options] -id=ID"),
        "Changes the tags and metadata of a service on the local agent without "
        "registering it again. All changes apply together, and its checks keep their "
        "state. Requires service:write. For a service from a configuration file, edit "

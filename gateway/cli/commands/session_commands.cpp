@@ -18,16 +18,9 @@ namespace {
 
 using messages::Session;
 
-// `names_one`: the command takes a session's ID.
-std::optional<int> parse_session_flags(command_context& ctx, bool names_one) {
+std::optional<int> parse_session_flags(command_context& ctx) {
   ctx.add_format_flag();
-  if (const auto done = ctx.parse())
-    return done;
-  const auto& words = ctx.flags.rest();
-  if (words.size() == (names_one ? 1 : 0) && (!names_one || !words.front().empty()))
-    return std::nullopt;
-  return ctx.usage_error(names_one ? "The ID of one session must be specified"
-                                   : "Too many arguments (expected 0)");
+  return ctx.parse();
 }
 
 int print_session_result(const command_context& ctx, std::string_view json, std::string_view text) {
@@ -83,7 +76,7 @@ int create_session(command_context& ctx) {
            "serfHealth.")
       .add("service-check", &service_checks,
            "ID of a service check whose failure invalidates the session. Can be repeated.");
-  if (const auto done = parse_session_flags(ctx, false))
+  if (const auto done = parse_session_flags(ctx))
     return *done;
   boost::json::object body;
   for (const auto& [field, value] :
@@ -107,7 +100,7 @@ int create_session(command_context& ctx) {
 }
 
 int read_session(command_context& ctx) {
-  if (const auto done = parse_session_flags(ctx, true))
+  if (const auto done = parse_session_flags(ctx))
     return *done;
   const auto answer = ctx.client.expect<std::vector<Session>>(
       "GET", "/v1/session/info/" + escape(ctx.flags.rest().front(), false));
@@ -123,7 +116,7 @@ int read_session(command_context& ctx) {
 int list_sessions(command_context& ctx) {
   std::string node;
   ctx.flags.add("node", &node, "List only the sessions of this node.");
-  if (const auto done = parse_session_flags(ctx, false))
+  if (const auto done = parse_session_flags(ctx))
     return *done;
   const auto answer = ctx.client.expect<std::vector<Session>>(
       "GET", node.empty() ? "/v1/session/list" : "/v1/session/node/" + escape(node, false));
@@ -138,7 +131,7 @@ int list_sessions(command_context& ctx) {
 }
 
 int renew_session(command_context& ctx) {
-  if (const auto done = parse_session_flags(ctx, true))
+  if (const auto done = parse_session_flags(ctx))
     return *done;
   const auto answer =
       ctx.client.expect("PUT", "/v1/session/renew/" + escape(ctx.flags.rest().front(), false));
@@ -149,7 +142,7 @@ int renew_session(command_context& ctx) {
 }
 
 int destroy_session(command_context& ctx) {
-  if (const auto done = parse_session_flags(ctx, true))
+  if (const auto done = parse_session_flags(ctx))
     return *done;
   const auto answer =
       ctx.client.expect("PUT", "/v1/session/destroy/" + escape(ctx.flags.rest().front(), false));
@@ -163,18 +156,19 @@ int destroy_session(command_context& ctx) {
 
 std::vector<command> session_commands() {
   return {
-      {"session create", "Create a session", "[options]",
+      {"session create", "Create a session", syntax::strict("[options]"),
        "Creates a session and prints its ID, for use with `$0 kv put -acquire`. Its locks are "
        "released when it is invalidated.",
        "$0 session create -name=import -ttl=30s", create_session},
-      {"session read", "Show a session", "[options] ID",
+      {"session read", "Show a session", syntax::strict("[options] ID"),
        "Shows a session's node, TTL, lock delay, behavior and checks.",
        "$0 session read 0f5a4c56-9b3e-4a0b-8f1c-2d6b7e1a9c33", read_session},
-      {"session list", "List sessions", "[options]", "Lists the sessions in a datacenter.",
-       "$0 session list -node=web-1", list_sessions},
-      {"session renew", "Renew a session", "[options] ID", "Resets the TTL of a session.",
-       "$0 session renew 0f5a4c56-9b3e-4a0b-8f1c-2d6b7e1a9c33", renew_session},
-      {"session destroy", "Destroy a session", "[options] ID",
+      {"session list", "List sessions", syntax::strict("[options]"),
+       "Lists the sessions in a datacenter.", "$0 session list -node=web-1", list_sessions},
+      {"session renew", "Renew a session", syntax::strict("[options] ID"),
+       "Resets the TTL of a session.", "$0 session renew 0f5a4c56-9b3e-4a0b-8f1c-2d6b7e1a9c33",
+       renew_session},
+      {"session destroy", "Destroy a session", syntax::strict("[options] ID"),
        "Destroys a session. Its locks can be acquired again after the lock delay.",
        "$0 session destroy 0f5a4c56-9b3e-4a0b-8f1c-2d6b7e1a9c33", destroy_session},
   };

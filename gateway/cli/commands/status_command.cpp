@@ -93,10 +93,6 @@ int status(command_context& ctx) {
   ctx.add_format_flag();
   if (const auto done = ctx.parse())
     return *done == 0 ? 0 : unknown_exit;
-  if (!ctx.flags.rest().empty()) {
-    ctx.usage_error("status takes no arguments; use -datacenter=NAME");
-    return unknown_exit;
-  }
   const auto response = ctx.client.expect<messages::ProblemList>("GET", "/v1/status/problems");
   if (!response) {
     failed_request(ctx, "Error reading the problem list", response.error());
@@ -113,7 +109,7 @@ int status(command_context& ctx) {
 
 std::vector<command> status_commands() {
   return {
-      {"status", "Show whether anything is wrong", "[options]",
+      {"status", "Show whether anything is wrong", syntax::strict("[options]"),
        "Lists the problems of a datacenter, or of all with -datacenter='*', worst first. Exits "
        "with "
        "0 if all is well, 1 for warnings, 2 for critical problems and 3 if the status is unknown.",

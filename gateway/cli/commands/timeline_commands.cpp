@@ -178,7 +178,7 @@ int timeline(command_context& ctx) {
 
 std::vector<command> timeline_commands() {
   return {
-      {"timeline", "Show recent state changes and their causes", "[options]",
+      {"timeline", "Show recent state changes and their causes", syntax::lenient("[options]"),
        "Shows the latest state changes in a datacenter, oldest first: health checks, members, "
        "leader elections, servers, maintenance mode, invalidated sessions and peerings.",
        "$0 timeline -since=2h -service=web\n$0 timeline -kind=leader -kind=member -follow",

@@ -174,11 +174,12 @@ int create_certificate(command_context& ctx) {
 
 std::vector<command> tls_commands() {
   return {
-      {"tls ca create", "Create a CA for agent TLS", "[options]",
+      {"tls ca create", "Create a CA for agent TLS", syntax::strict("[options]"),
        "Writes a new CA certificate and private key to the current directory. Every agent needs "
        "the certificate. No agent needs the key: keep it secret.",
        "$0 tls ca create", create_authority},
-      {"tls cert create", "Create a TLS certificate for an agent or the CLI", "[options]",
+      {"tls cert create", "Create a TLS certificate for an agent or the CLI",
+       syntax::strict("[options]"),
        "Writes a certificate and private key to the current directory, signed by the CA from `$0 "
        "tls ca create`. Specify one of -server, -client and -cli.",
        "$0 tls cert create -server -dc=dc1", create_certificate},

@@ -30,8 +30,6 @@ struct examined_proxy {
     admin_endpoint = from_environment("ENVOY_ADMIN_ENDPOINT", admin_endpoint);
     if (const auto done = ctx.parse())
       return done;
-    if (!ctx.flags.rest().empty())
-      return ctx.usage_error("Should have no non-flag arguments.");
     if (!proxy_id.empty() && !sidecar_for.empty())
       return ctx.usage_error("Give only one of -proxy-id and -sidecar-for.");
     has_endpoint_flag = ctx.flags.given("envoy-admin-endpoint");
@@ -128,7 +126,8 @@ int troubleshoot_upstreams(command_context& ctx) {
 
 std::vector<command> troubleshoot_commands() {
   return {
-      {"troubleshoot proxy", "Find out why a proxy cannot reach an upstream", "[options]",
+      {"troubleshoot proxy", "Find out why a proxy cannot reach an upstream",
+       syntax::strict("[options]"),
        "Checks a proxy and its upstreams, and prints a remedy for each fault. Exits with 0 only if "
        "every check ran and passed.\n\n"
        "With -sidecar-for or -proxy-id it queries the agent, for Envoy and the built-in proxy "
@@ -139,7 +138,7 @@ std::vector<command> troubleshoot_commands() {
        "$0 troubleshoot proxy -sidecar-for=web -upstream=db\n"
        "$0 troubleshoot proxy -envoy-admin-endpoint=localhost:19000 -upstream-ip=240.0.0.3",
        troubleshoot_proxy},
-      {"troubleshoot upstreams", "List a proxy's upstreams", "[options]",
+      {"troubleshoot upstreams", "List a proxy's upstreams", syntax::strict("[options]"),
        "Lists the upstreams that Envoy's admin API reports. With -sidecar-for or -proxy-id it "
        "queries "
        "the agent instead, and shows how many instances of each are healthy.",

@@ -42,8 +42,6 @@ int show_upgrade(command_context& ctx) {
   ctx.add_format_flag();
   if (const auto done = ctx.parse())
     return *done;
-  if (!ctx.flags.rest().empty())
-    return ctx.usage_error("Error: this command takes no arguments");
   const auto response = ctx.client.expect<json_object>("GET", "/v1/operator/upgrade/status");
   if (!response)
     return failed_request(ctx, "Error reading the upgrade status", response.error());
@@ -60,8 +58,6 @@ int show_upgrade(command_context& ctx) {
 int finalize_upgrade(command_context& ctx) {
   if (const auto done = ctx.parse())
     return *done;
-  if (!ctx.flags.rest().empty())
-    return ctx.usage_error("Error: this command takes no arguments");
   if (const auto response = ctx.client.expect("PUT", "/v1/operator/upgrade/finalize"); !response)
     return failed_request(ctx, "Error", response.error());
   ctx.out(
@@ -73,13 +69,14 @@ int finalize_upgrade(command_context& ctx) {
 
 std::vector<command> upgrade_commands() {
   return {
-      {"operator upgrade finalize", "Enable new features and give up the rollback", "[options]",
+      {"operator upgrade finalize", "Enable new features and give up the rollback",
+       syntax::strict("[options]"),
        "Raises the datacenter's feature level to that of its servers. Afterwards no server can run "
        "an earlier version, so save a snapshot first. It is refused while a server is older or "
        "does "
        "not respond, and may be repeated.",
        "$0 operator upgrade finalize", finalize_upgrade},
-      {"operator upgrade status", "List each agent's troupe version", "[options]",
+      {"operator upgrade status", "List each agent's troupe version", syntax::strict("[options]"),
        "Shows the datacenter's feature level, whether its servers can be rolled back, and each "
        "agent's troupe version. Clients before 0.12.0 report none. Send it to an upgraded agent.",
        "$0 operator upgrade status", show_upgrade},

@@ -137,8 +137,6 @@ int show_callers(command_context& ctx) {
   ctx.add_format_flag();
   if (const auto done = ctx.parse())
     return *done;
-  if (!ctx.flags.rest().empty())
-    return wrong_usage(ctx, "Too many arguments (expected 0)");
   const auto answer = ctx.client.expect<object_list>("GET", "/v1/agent/callers");
   if (!answer)
     return failed_request(ctx, "Error fetching the agent's callers", answer.error());
@@ -185,17 +183,20 @@ int report_utilization(command_context& ctx) {
 
 std::vector<command> usage_commands() {
   return {
-      {"operator utilization", "Request a license report (Consul Enterprise only)", "[options]",
+      {"operator utilization", "Request a license report (Consul Enterprise only)",
+       syntax::lenient("[options]"),
        "License utilization reports are a Consul Enterprise feature and are not implemented, "
        "so this command fails as it does in Consul CE. Use `$0 operator usage instances` to "
        "count nodes and services.",
        "$0 operator utilization", report_utilization},
-      {"operator usage callers", "List the callers that cause an agent's load", "[options]",
+      {"operator usage callers", "List the callers that cause an agent's load",
+       syntax::strict("[options]"),
        "Lists the heaviest callers of one agent over about the last ten seconds, by address or "
        "node and by token. Load is estimated from requests and bytes, not measured. Shed requests "
        "got 429 or 503. Query a server to see all agents that use it. Requires agent:read.",
        "$0 operator usage callers -http-addr=10.0.0.1:8500", show_callers},
-      {"operator usage instances", "Count nodes and service instances", "[options]",
+      {"operator usage instances", "Count nodes and service instances",
+       syntax::lenient("[options]"),
        "Counts the nodes, services and service instances in a datacenter.",
        "$0 operator usage instances -all-datacenters", show_instances}};
 }

@@ -186,7 +186,8 @@ int watch(command_context& ctx) {
 
 std::vector<command> watch_commands() {
   return {
-      {"watch", "Run a handler whenever data changes", "[options] -type TYPE [HANDLER...]",
+      {"watch", "Run a handler whenever data changes",
+       syntax::strict("[options] -type=TYPE [HANDLER...]"),
        "Runs the handler with the current data, and again after each change. The handler gets the "
        "data as JSON on standard input and its index in CONSUL_INDEX. Changes that occur while it "
        "runs are coalesced. If it fails, the watch exits with 1. Without a handler, prints the "

@@ -281,8 +281,8 @@ int kv_apply(command_context& ctx) {
   if (const auto done = ctx.parse())
     return *done;
   ctx.client.never_stale();
-  if (prefix.empty() || ctx.flags.rest().size() != 1)
-    return wrong_usage(ctx, "give -prefix, and one file or folder after the options");
+  if (prefix.empty())
+    return wrong_usage(ctx, "give -prefix");
   if (const auto why = guard.flag_error(); !why.empty())
     return wrong_usage(ctx, why);
   KvApply change;
@@ -331,7 +331,7 @@ int kv_rollback(command_context& ctx) {
 std::vector<command> kv_change_commands() {
   return {
       {"kv apply", "Bring a prefix to the state of a file, in one change",
-       "[options] -prefix=PREFIX INPUT",
+       syntax::strict("[options] -prefix=PREFIX INPUT"),
        "Prints how INPUT differs from the keys under the prefix, and then writes all differences "
        "atomically. INPUT is nested YAML or JSON, the output of `$0 kv export`, a directory with a "
        "file for each key, or - for standard input. Nesting becomes /, and values stay as "
@@ -342,7 +342,7 @@ std::vector<command> kv_change_commands() {
        "-prefix=app/ -watch-service=web -for=2m app.yaml",
        kv_apply},
       {"kv rollback", "Restore a key or prefix as it was at an index",
-       "[options] -to=INDEX KEY_OR_PREFIX",
+       syntax::strict("[options] -to=INDEX KEY_OR_PREFIX"),
        "Prints the differences, and then makes one new change that restores the state right after "
        "INDEX. To undo a change, give the index of the one before it. A prefix has a final slash, "
        "and must be tracked or inside a tracked one.\n\nExits with 1 if nothing was written "

@@ -22,7 +22,7 @@ namespace {
 
 constexpr const char* tracked_path = "/v1/kv-history/tracked";
 constexpr const char* changes_path = "/v1/kv-history/changes";
-constexpr const char* one_folder = "give one folder after the options, or / for all keys";
+constexpr const char* one_folder = "give one folder, or / for all keys";
 
 int list_tracked(const command_context& ctx) {
   const auto response = ctx.client.expect<std::vector<messages::KvTracking>>("GET", tracked_path);
@@ -44,7 +44,7 @@ int list_tracked(const command_context& ctx) {
 
 int change_tracking(const command_context& ctx, const char* method, const char* path,
                     api_client::parameters query, const char* done) {
-  if (ctx.flags.rest().size() != 1 || ctx.flags.rest().front().empty())
+  if (ctx.flags.rest().empty() || ctx.flags.rest().front().empty())
     return wrong_usage(ctx, one_folder);
   const auto scope = folder_scope(ctx.flags.rest().front());
   query.emplace_back("prefix", scope.name());
@@ -206,25 +206,27 @@ int kv_diff(command_context& ctx) {
 std::vector<command> kv_history_commands() {
   return {
       {"kv track", "Keep the history of a prefix, or list those that have one",
-       "[options] [PREFIX]",
+       syntax::strict("[options] [PREFIX]"),
        "From now on, records every change under the prefix with its old values. Run it again to "
        "change the limits. It needs operator:write, and write access to all keys under the "
        "prefix.\n\nOld values stay readable for every token that may read the key, and are in "
        "snapshots. Leave out prefixes with secrets.",
        "$0 kv track app/\n$0 kv track -max-age=8760h app/\n$0 kv track", kv_track},
-      {"kv untrack", "Delete the history of a prefix, and keep no more", "[options] PREFIX",
+      {"kv untrack", "Delete the history of a prefix, and keep no more",
+       syntax::strict("[options] PREFIX"),
        "The keys stay. It needs the permissions of `$0 kv track`.", "$0 kv untrack app/",
        kv_untrack},
-      {"kv purge", "Delete the history of a prefix", "[options] PREFIX",
+      {"kv purge", "Delete the history of a prefix", syntax::strict("[options] PREFIX"),
        "Deletes old values, as after a secret was written by mistake. The keys stay, and so does "
        "the tracking. It needs the permissions of `$0 kv track`.",
        "$0 kv purge app/\n$0 kv purge -before=407 app/", kv_purge},
-      {"kv history", "List the changes of a key or prefix", "[options] KEY_OR_PREFIX",
+      {"kv history", "List the changes of a key or prefix",
+       syntax::strict("[options] KEY_OR_PREFIX"),
        "Prints the latest changes with their index, time, author, message and keys: + is created, "
        "~ updated and - deleted. A prefix has a final slash, and must be tracked or inside a "
        "tracked one.",
        "$0 kv history app/\n$0 kv history -limit=0 app/limit", kv_history},
-      {"kv diff", "Show how a key or prefix has changed", "[options] KEY_OR_PREFIX",
+      {"kv diff", "Show how a key or prefix has changed", syntax::strict("[options] KEY_OR_PREFIX"),
        "Prints what one change did, or the differences between two indexes. It fails if that "
        "history is gone.",
        "$0 kv diff -change=412 app/\n$0 kv diff -from=407 app/", kv_diff},

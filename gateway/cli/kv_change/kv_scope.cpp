@@ -51,9 +51,6 @@ messages::KvScope folder_scope(std::string name) {
 
 messages::result<messages::KvScope> scope_argument(const command_context& ctx) {
   const auto& words = ctx.flags.rest();
-  if (words.size() != 1 || words.front().empty())
-    return messages::failure{messages::errc::bad_request,
-                             "give one key, or one folder with its final slash, after the options"};
   const auto folder = folder_scope(words.front());
   if (words.front().ends_with('/'))
     return folder;

@@ -8,30 +8,29 @@
 namespace troupe::gateway::cli {
 namespace {
 
-using ::testing::EndsWith;
 using ::testing::HasSubstr;
 using ::testing::StartsWith;
 
 class command_line : public testing::command_test {};
 
-TEST_F(command_line, says_last_which_word_is_unknown_and_which_is_meant) {
+TEST_F(command_line, says_only_which_word_is_unknown_and_which_is_meant) {
   const auto word = run_as_typed({"membrs", "-detailed"});
   EXPECT_EQ(word.exit_code, 127);
   EXPECT_EQ(word.out, "");
-  EXPECT_THAT(word.err, EndsWith("\n\nUnknown command \"membrs\"; did you mean \"members\"?\n"));
+  EXPECT_EQ(word.err, "Unknown command \"membrs\"; did you mean \"members\"?\n");
   const auto second = run_as_typed({"kv", "gte", "a"});
   EXPECT_EQ(second.exit_code, 1);
-  EXPECT_THAT(second.err, EndsWith("\n\nUnknown command \"kv gte\"; did you mean \"kv get\"?\n"));
-  EXPECT_THAT(run_as_typed({"zonk"}).err, EndsWith("\n\nUnknown command \"zonk\"\n"));
+  EXPECT_EQ(second.err, "Unknown command \"kv gte\"; did you mean \"kv get\"?\n");
+  EXPECT_EQ(run_as_typed({"zonk"}).err, "Unknown command \"zonk\"\nSee `troupe -help`.\n");
 }
 
-TEST_F(command_line, says_last_which_flag_is_wrong) {
+TEST_F(command_line, says_first_which_flag_is_wrong) {
   const auto seen = run_as_typed({"members", "-detialed"});
   EXPECT_EQ(seen.exit_code, 1);
   EXPECT_EQ(seen.out, "");
-  EXPECT_THAT(seen.err, StartsWith("Usage: troupe members [options]\n"));
-  EXPECT_THAT(seen.err, EndsWith("\n\nflag provided but not defined: -detialed (did you mean "
-                                 "-detailed?)\n"));
+  EXPECT_EQ(seen.err,
+            "flag provided but not defined: -detialed (did you mean -detailed?)\n"
+            "See `troupe members -help`.\n");
 }
 
 TEST_F(command_line, without_a_word_lists_the_commands_and_fails) {
@@ -45,7 +44,7 @@ TEST_F(command_line, tells_its_version_to_whoever_asks_by_a_flag) {
   for (const char* flag : {"-v", "--version"}) {
     const auto seen = run_as_typed({flag});
     EXPECT_EQ(seen.exit_code, 0);
-    EXPECT_THAT(seen.out, StartsWith("Consul v"));
+    EXPECT_THAT(seen.out, StartsWith("troupe "));
   }
 }
 

@@ -32,7 +32,7 @@ TEST(completion, knows_the_flags_of_a_command) {
 }
 
 TEST(completion, leaves_files_and_values_to_the_shell) {
-  EXPECT_EQ(fitting("troupe kv get "), "");
+  EXPECT_EQ(fitting("troupe kv put a "), "");
   EXPECT_EQ(fitting("troupe services register we"), "");
 }
 

@@ -26,8 +26,8 @@ int greet(command_context& ctx) {
 
 TEST(manual, has_all_commands_and_the_flags_they_share_once) {
   const std::vector<command> commands{
-      {"greet one", "Greets", "[options]", "Greets one.", "$0 greet one", greet},
-      {"greet two", "Greets", "[options]", "Greets two.", "$0 greet two", greet}};
+      {"greet one", "Greets", syntax::strict("[options]"), "Greets one.", "$0 greet one", greet},
+      {"greet two", "Greets", syntax::strict("[options]"), "Greets two.", "$0 greet two", greet}};
   const terminal silent{.out = [](auto) { FAIL(); }, .err = [](auto) { FAIL(); }, .read_input = {}};
   const auto page = manual(commands, silent);
   EXPECT_THAT(page, AllOf(HasSubstr(".SS troupe greet one [options]\n"), HasSubstr("Greets two."),

@@ -397,7 +397,7 @@ def test_invalid_flags_and_the_node_of_an_agent_are_refused(site):
         "-kubeconfig=/kubeconfig",
     ):
         done = run(site.server, "sync kubernetes", flag)
-        assert done.returncode == 1 and flag[1:].partition("=")[0] in done.stderr.splitlines()[-1], done.stderr
+        assert done.returncode == 1 and flag[1:].partition("=")[0] in done.stderr.splitlines()[0], done.stderr
     site.use_policy(BLOCKS["hcl"].replace(NODE, "n1"))
     wait_for(lambda: site.call("health/node/n1").json())
     assert not site.start("-node-name=n1").logs("names an agent").count(ACTIVE)

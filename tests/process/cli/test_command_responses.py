@@ -1,4 +1,4 @@
-"""Every command that contacts an agent, with responses that it cannot read or that ACLs have filtered."""
+"""Every command that contacts an agent, with responses that it cannot read or that ACLs have filtered, and with a stray word."""
 
 import json
 import shlex
@@ -12,6 +12,7 @@ import pytest
 
 from support.access import DENY, ROOT, ask, run, token_for
 from support.agent import BINARY, wait_for
+from support.sanitizers import SANITIZER_OPTIONS
 
 DESCRIPTION = json.loads((Path(__file__).parents[3] / "deploy/docs/reference/openapi.json").read_text())
 # No field of the API is a list of lists.
@@ -77,10 +78,11 @@ def agent_commands():
 @pytest.fixture
 def fake():
     """Sends `responses` in order, and repeats the last."""
-    state = SimpleNamespace(responses=[])
+    state = SimpleNamespace(responses=[], methods=[])
 
     class Handler(BaseHTTPRequestHandler):
         def respond(self):
+            state.methods.append(self.command)
             self.rfile.read(int(self.headers.get("Content-Length", 0)))
             status, content_type, body = state.responses.pop(0) if state.responses[1:] else state.responses[0]
             self.wfile.write(f"HTTP/1.1 {status} X\r\nContent-Type: {content_type}\r\nContent-Length: {len(body)}\r\n\r\n{body}".encode())
@@ -111,6 +113,31 @@ def test_every_command_fails_on_an_unreadable_response(fake, tmp_path, kind):
             wrong.append(f"{name}: exit code {done.returncode}: {text}")
     assert not wrong, "\n".join(wrong)
     assert {each.name: each.read_text() for each in tmp_path.iterdir()} == FILES
+
+
+# They send more than GET, but no word could change what.
+WITHOUT_TARGET = {"reload", "acl templated-policy preview", "operator utilization"}
+
+
+def test_every_command_refuses_a_stray_word_or_warns_and_only_reads(fake, tmp_path):
+    fake.responses = [(500, "text/plain", "")]
+    examples = dict(agent_commands())
+    for name, text in FILES.items():
+        (tmp_path / name).write_text(text)
+    for each in json.loads(subprocess.check_output([BINARY, "help", "-format=json"]))["Commands"]:
+        name = each["Name"]
+        if "..." in each["Arguments"]:
+            continue
+        fake.methods.clear()
+        words = [BINARY, *name.split(), *examples.get(name, []), *["stray"] * 3]
+        environment = {**SANITIZER_OPTIONS, "CONSUL_HTTP_ADDR": f"127.0.0.1:{fake.port}"}
+        done = subprocess.run(words, env=environment, cwd=tmp_path, input="", capture_output=True, text=True, timeout=30, check=False)
+        if done.stderr.startswith('Warning: ignoring the argument "stray"'):
+            assert set(fake.methods) <= {"GET"} or name in WITHOUT_TARGET, f"{name} writes, so its syntax must be strict"
+        else:
+            lines = done.stderr.splitlines()
+            assert done.returncode and "stray" in lines[0] and len(lines) <= 2 and not fake.methods, f"{name}: {done.stderr}"
+        assert {each.name: each.read_text() for each in tmp_path.iterdir()} == FILES, name
 
 
 SELF = '{"Config": {"NodeName": "n1"}}'

@@ -29,7 +29,7 @@ def debug(agents, tmp_path):
 def refusal(command):
     out, err = command.communicate(timeout=30)
     assert (command.returncode, out) == (1, "")
-    return err.splitlines()[-1].removeprefix("==> Capture validation failed: ")
+    return err.splitlines()[0].removeprefix("==> Capture validation failed: ")
 
 
 def test_an_archive_of_all_there_is(debug, tmp_path):
@@ -96,7 +96,7 @@ def test_what_cannot_be_gathered_is_said(debug, tmp_path, closed_port):
     assert refusal(debug("-capture=pprof")) == "profiling is disabled: set enable_debug on the agent"
     assert refusal(debug("-output=old")) == "output already exists: old"
     assert refusal(debug("-output=" + "x" * 100)).startswith("invalid output directory name: ")
-    assert refusal(debug("x")) == "==> debug: Too many arguments provided, expected 0"
+    assert refusal(debug("x")) == 'Error: unexpected argument "x"'
     assert refusal(debug(f"-http-addr=127.0.0.1:{closed_port}")).startswith("error querying target agent: Get ")
     assert [file.name for file in tmp_path.iterdir()] == ["old"]
 

@@ -182,7 +182,7 @@ def test_programs_end_with_the_agent(agents, tmp_path):
 def test_what_makes_no_sense_is_refused(agents, words, why):
     agent = agents()
     done = run(agent, *words)
-    assert done.returncode == 1 and done.stderr.endswith(why + "\n")
+    assert done.returncode == 1 and done.stderr.splitlines()[0].endswith(why)
     assert nothing_is_left(agent)
 
 

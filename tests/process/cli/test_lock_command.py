@@ -222,13 +222,13 @@ def test_exit_codes_input_and_arguments(server, lock):
 
 def test_what_cannot_be_asked_is_said(server, lock, closed_port):
     for words, why in (
-        (["job"], "Key prefix and child command must be specified"),
+        (["job"], "Error: missing CHILD argument"),
         (["-n=0", "job", "true"], "Lock holder limit must be positive"),
         (["-timeout=-1s", "job", "true"], "Timeout must be positive"),
         (["-monitor-retry=-1", "job", "true"], "Number for 'monitor-retry' must be >= 0"),
     ):
         code, out, err = end_of(lock(*words))
-        assert (code, out, err.splitlines()[-1]) == (1, "", why)
+        assert (code, out, err.splitlines()[0]) == (1, "", why)
     code, _, err = end_of(lock(f"-http-addr=127.0.0.1:{closed_port}", "job", "true"))
     assert code == 1 and err.startswith("Error querying Consul agent: Get ")
     assert json.loads(server.get("/v1/session/list").text) == []

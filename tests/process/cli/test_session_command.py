@@ -69,9 +69,9 @@ def test_what_is_wrong_is_said(run):
     assert "not found" in run("session", "renew", UNKNOWN)[2]
     for words, why in (
         (["create", "-format=xml"], "Unknown format: xml"),
-        (["create", "x"], "Too many arguments (expected 0)"),
-        (["read"], "The ID of one session must be specified"),
-        (["destroy", "a", "b"], "The ID of one session must be specified"),
+        (["create", "x"], 'Error: unexpected argument "x"'),
+        (["read"], "Error: missing ID argument"),
+        (["destroy", "a", "b"], 'Error: unexpected argument "b"'),
     ):
         code, out, err = run("session", *words)
-        assert (code, out, err.splitlines()[-1]) == (1, "", why)
+        assert (code, out, err.splitlines()[0]) == (1, "", why)

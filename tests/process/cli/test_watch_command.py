@@ -43,7 +43,7 @@ def shown(command):
 def refusal(command):
     out, err = command.communicate(timeout=30)
     assert (command.returncode, out) == (1, "")
-    return err.splitlines()[-1]
+    return err.splitlines()[0]
 
 
 def test_without_a_child_it_shows_what_is_there(watch):

@@ -234,7 +234,7 @@ def test_an_unreachable_datacenter_is_named_and_does_not_hold_back_the_agents(ag
     second.kill()
     text = accept(first, "-force", "-timeout=1s", code=1)
     assert "Adopted" in text and "the replicators in dc2 were not checked" in text
-    assert "no arguments" in accept(first, "dc1", code=1)
+    assert 'unexpected argument "dc1"' in accept(first, "dc1", code=1)
 
 
 @pytest.mark.parametrize("data", ["tokens", "intentions", "keys"])

@@ -96,7 +96,7 @@ COMMANDS = {
     "agent": lambda f, home: [b"-bind=127.0.0.1", b"-http-port=-1", b"-dns-port=-1", b"-config-file", *file_of(configuration)(f, home)],
     "catalog datacenters": texts, "catalog nodes": texts, "catalog services": texts, "catalog instances": texts,
     "operator external-checks": texts,
-    "status": texts,
+    "status": texts, "completion": texts, "services list": texts,
     "manual": None,  # needs no agent: see test_status_manual.py
     "config copy": texts, "config delete": texts, "config list": texts, "config read": texts, "config write": file_of(bodies.config_entry),
     "connect ca get-config": texts, "connect ca set-config": file_of(bodies.authority),
@@ -112,7 +112,7 @@ COMMANDS = {
     "force-leave": texts, "help": texts, "info": texts,
     **{f"intention {name}": texts for name in ("check", "create", "delete", "get", "list", "match", "observed", "suggest", "why")},
     "join": lambda f, _: [f.closed], "keygen": texts, "keyring": texts,
-    "kv delete": key, "kv export": key, "kv get": key, "kv import": lambda *_: [b"-"],
+    "kv delete": key, "kv export": key, "kv get": key, "kv list": key, "kv import": lambda *_: [b"-"],
     "kv apply": kv_input, "kv rollback": at_index(b"-to"), "kv diff": at_index(b"-change"), "kv history": loose_scope,
     "kv track": loose_scope, "kv untrack": loose_scope, "kv purge": loose_scope, "kv quota": loose_scope,
     "kv put": lambda f, _: [loose_key(f), f.text(b"-", b"abc")],

@@ -54,7 +54,7 @@ def test_the_command_sets_lists_and_deletes(server):
         (["-delete", "ap/"], "ap/ has no quota"),
         (["app/", "-bytes=ten"], "-bytes must be a size"),
         (["app/", "-byts=1"], "did you mean -bytes"),
-        (["-bytes=10", "MiB", "app/"], "give one folder"),
+        (["-bytes=10", "MiB", "app/"], "If the value of -bytes has several words"),
         (["app/*", "-keys=1"], "omit the *"),
         (["new/", "-bytes=0"], "0 means no limit"),
     ):

@@ -86,7 +86,7 @@ def service_uri(mesh, name):
     "flags, why",
     [
         ([], "-service or -proxy-id must be specified"),
-        (["-service=a", "word"], "Should have no non-flag arguments"),
+        (["-service=a", "word"], 'unexpected argument "word"'),
         (["-service=a", "-upstream=db"], "Upstream value should be name:addr"),
         (["-service=a", "-upstream=db:70000"], "Upstream value should be name:addr"),
         (["-service=a", "-upstream=db.x:1"], "Upstream type must be"),

@@ -72,7 +72,7 @@ def test_the_heaviest_caller_is_named_by_node_and_accessor_and_never_by_its_secr
     assert first["Writes"] > 0 and first["Bytes"] > 100_000 and first["Shed"] == 0
     assert secret not in listed.stdout + metrics(server) + ask(client, "GET", "/v1/agent/callers", ROOT).text
     assert "agent:read" in run(server, "operator usage callers", token=secret).stderr
-    assert "Too many arguments" in run(server, "operator usage callers", "extra").stderr
+    assert 'unexpected argument "extra"' in run(server, "operator usage callers", "extra").stderr
 
     def client_names_it():
         """A client agent forwards a KV request without resolving its token."""

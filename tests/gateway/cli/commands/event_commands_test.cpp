@@ -29,10 +29,10 @@ TEST_F(event_command, passes_the_agents_refusal_on) {
 }
 
 TEST_F(event_command, wants_a_name_and_one_payload_at_most) {
-  EXPECT_TRUE(run({"event"}).err.ends_with("\n\nEvent name must be specified\n"));
+  EXPECT_TRUE(run({"event"}).err.starts_with("Event name must be specified\n"));
   const auto seen = run({"event", "-name=x", "a", "b"});
   EXPECT_EQ(seen.exit_code, 1);
-  EXPECT_TRUE(seen.err.ends_with("\n\nToo many command line arguments.\n"));
+  EXPECT_TRUE(seen.err.starts_with("Error: unexpected argument \"b\"\n"));
   EXPECT_TRUE(agent_.asked().empty());
 }
 

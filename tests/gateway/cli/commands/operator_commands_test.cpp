@@ -46,13 +46,7 @@ TEST_F(operator_group, without_a_command_lists_what_there_is_and_fails) {
   const auto raft = run_as_typed({"operator", "raft", "zonk"});
   EXPECT_EQ(raft.exit_code, 1);
   EXPECT_EQ(raft.err,
-            "Usage: troupe operator raft <subcommand> [options] [args]\n\n"
-            "  Manage Raft peers and leadership.\n\nSubcommands:\n"
-            "    list-peers         List the Raft peers\n"
-            "    remove-peer        Remove a server from the Raft configuration\n"
-            "    transfer-leader    Transfer Raft leadership to another server\n\n"
-            "Example:\n\n  $ troupe operator raft list-peers\n\n"
-            "Unknown command \"operator raft zonk\"\n");
+            "Unknown command \"operator raft zonk\"\nSee `troupe operator raft -help`.\n");
 }
 
 TEST_F(operator_group, gives_help_that_is_asked_for) {

@@ -39,7 +39,7 @@ TEST_F(join_command, fails_if_none_worked) {
 TEST_F(join_command, wants_an_address) {
   const auto seen = run({"join"});
   EXPECT_EQ(seen.exit_code, 1);
-  EXPECT_TRUE(seen.err.ends_with("\n\nAt least one address to join must be specified.\n"));
+  EXPECT_TRUE(seen.err.starts_with("Error: missing ADDRESS argument\n"));
   EXPECT_TRUE(agent_.asked().empty());
 }
 
@@ -125,7 +125,7 @@ TEST_F(keyring_command, refuses_what_makes_no_sense_before_asking_anybody) {
             "Error validating local-only: local-only can only be set for list requests\n");
   const auto nothing = run({"keyring"});
   EXPECT_EQ(nothing.exit_code, 1);
-  EXPECT_TRUE(nothing.err.starts_with("Usage: troupe keyring [options]"));
+  EXPECT_TRUE(nothing.err.starts_with("One of -list, "));
   EXPECT_TRUE(agent_.asked().empty());
 }
 
@@ -148,7 +148,7 @@ TEST_F(keygen_command, pays_no_heed_to_words_as_consul_does_but_refuses_flags) {
   EXPECT_EQ(run_as_typed({"keygen", "extra"}).exit_code, 0);
   const auto seen = run_as_typed({"keygen", "-zonk"});
   EXPECT_EQ(seen.exit_code, 1);
-  EXPECT_TRUE(seen.err.ends_with("flag provided but not defined: -zonk\n"));
+  EXPECT_TRUE(seen.err.starts_with("flag provided but not defined: -zonk\n"));
 }
 
 // -- an agent that is not there ----------------------------------------------------
