@@ -16,6 +16,7 @@
 #include "storage/catalog/catalog_counts.hpp"
 #include "storage/catalog/followed_catalog.hpp"
 #include "storage/change_set.hpp"
+#include "storage/command_policy.hpp"
 #include "storage/kv/tombstone_reap.hpp"
 #include "storage/kv_history/pending_change.hpp"
 #include "storage/tables.hpp"
@@ -124,10 +125,12 @@ class apply_context {
 };
 
 // What a feature declares for each payload of Command, in its commands.hpp. Without it, or without
-// one of the first two members, assembly/commands.cpp does not compile.
+// a required member, assembly/commands.cpp does not compile. Bases below provide constant ones.
 //
 //   static CommandResult apply(apply_context&, Payload&);
 //   static unsigned feature_level(const Payload&);  // see messages/version.hpp
+//   static space_policy space(const Payload&);
+//   static bool has_author(const Payload&);  // it may change keys, so KV history records its token
 //   static std::string_view unknown_part(const Payload&);  // optional: a verb of a newer version
 template <class Payload>
 struct command_traits;
@@ -139,6 +142,24 @@ struct at_feature_level {
     return Level;
   }
 };
+
+template <on_full_disk Disk, at_state_limit Limit = at_state_limit::refused>
+struct with_space_policy {
+  template <class Payload>
+  static space_policy space(const Payload&) {
+    return {Disk, Limit};
+  }
+};
+
+template <bool Has>
+struct authored {
+  template <class Payload>
+  static bool has_author(const Payload&) {
+    return Has;
+  }
+};
+using with_author = authored<true>;
+using without_author = authored<false>;
 
 // Dispatch to the command's traits.
 messages::CommandResult apply_command(apply_context& batch, messages::Command& command);

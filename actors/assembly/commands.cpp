@@ -22,6 +22,7 @@
 #include "messages/limits.hpp"
 #include "messages/limits/http.hpp"
 #include "messages/readable.hpp"
+#include "storage/command_policy.hpp"
 
 namespace troupe::actors {
 
@@ -127,13 +128,6 @@ m::result<void> check_registered_tags(const m::Propose& request) {
       (command.has_register_() ? command.register_() : command.newer_register()).service());
 }
 
-// Ending a session or removing a node may delete keys too.
-bool has_kv_author(const m::Command& command) {
-  return command.has_kv() || command.has_txn() || command.has_newer_txn() ||
-         command.has_kv_apply() || command.has_kv_tracking() || command.has_session_destroy() ||
-         command.has_deregister() || command.restore().has_finish();
-}
-
 // Only this server says who has written. A server itself writes keys only to replicate them.
 void reset_author(m::Propose& request) {
   request.clear_author();
@@ -188,7 +182,7 @@ early_response<m::CommandResult> rule<m::Propose>::refuse(const m::Propose& requ
 }
 
 void rule<m::Propose>::on_authorized(m::Propose& request, const caller& who) {
-  if (!who.accessor.empty() && has_kv_author(request.command()))
+  if (!who.accessor.empty() && storage::has_author(request.command()))
     request.mutable_author()->set_accessor_id(who.accessor);
 }
 

@@ -14,6 +14,7 @@
 #include "messages/limit_reached.hpp"
 #include "messages/text/byte_size.hpp"
 #include "storage/catalog/catalog_counts.hpp"
+#include "storage/command_policy.hpp"
 #include "storage/data_dir/disk_reserve.hpp"
 #include "storage/kv_quota/write_growth.hpp"
 
@@ -25,80 +26,24 @@ using messages::errc;
 using messages::error_reason;
 using messages::failure;
 using messages::result;
+using storage::at_state_limit;
 using storage::kv_usage;
+using storage::on_full_disk;
 
 namespace {
 
 // Smaller writes are never shed, so that a runaway writer cannot crowd out a lock or a session.
 constexpr std::size_t small_write_bytes = 4096;
 
-// Those that delete, revoke, or keep health true, as far as the command alone tells.
-bool may_use_reserve(const messages::Propose& request) {
-  using messages::KvWrite;
-  const auto& command = request.command();
-  const bool is_from_agent = request.context().this_node() || request.context().has_other_node();
-  switch (command.kind_case()) {
-    case Command::kKv: {
-      const auto verb = command.kv().verb();
-      return verb != KvWrite::SET && verb != KvWrite::CAS && verb != KvWrite::LOCK;
-    }
-    case Command::kTxn:
-      return std::ranges::all_of(command.txn().ops(), [&](const messages::TxnOp& op) {
-        const auto& verb = op.kv().verb();
-        return op.has_kv() ? verb != "set" && verb != "cas" && verb != "lock"
-                           : is_from_agent || op.node().verb().starts_with("delete") ||
-                                 op.service().verb().starts_with("delete") ||
-                                 op.check().verb().starts_with("delete");
-      });
-    case Command::kKvTracking:
-      return command.kv_tracking().verb() != messages::KvTrackingWrite::TRACK;
-    case Command::kAcl:
-      return !command.acl().token_set().create() && !command.acl().policy_set().create() &&
-             !command.acl().role_set().create();
-    case Command::kDeregister:
-    case Command::kSessionDestroy:
-    case Command::kQueryDelete:
-    case Command::kConfigEntryDelete:
-    case Command::kIntention:
-    case Command::kNodeTrust:
-    case Command::kJoinTokenRevoke:
-    case Command::kObservedConnectionsClear:
-    case Command::kClusterAdopt:
-    case Command::kKvQuota:
-      return true;
-    case Command::kKvApply:
-    case Command::kSessionCreate:
-    case Command::kCoordinates:
-    case Command::kConnectionsObserved:
-    case Command::kNewerRestore:
-    case Command::kLevel9Restore:
-    case Command::kLevel10Restore:
-      return false;
-    case Command::kRestore:  // its end frees one set of tables
-      return command.restore().has_finish() || command.restore().has_abandon();
-    default:
-      return is_from_agent;
-  }
+bool may_use_reserve(const messages::RequestContext& from, on_full_disk declared) {
+  return declared == on_full_disk::accepted || (declared == on_full_disk::accepted_from_agents &&
+                                                (from.this_node() || from.has_other_node()));
 }
 
-bool writes_keys_or_catalog(const Command& command) {
-  return command.has_kv() || command.has_kv_apply() || command.has_txn() ||
-         command.has_newer_txn() || command.has_register_() || command.has_newer_register() ||
-         command.has_registrations();
-}
-
-// Locks need sessions, and a config entry may be the fix for an outage. A restore ignores quotas.
-bool ignores_state_limit(const Command& command) {
-  return command.has_session_create() || command.has_coordinates() ||
-         command.has_config_entry_set() || command.has_restore() || command.has_newer_restore() ||
-         command.has_level_9_restore() || command.has_level_10_restore();
-}
-
-// So that a full state neither locks its operator out nor stops other applications' elections.
-bool may_exceed_state_limit(const Command& command, const state_space& space) {
-  const bool is_vital = command.acl().has_token_set() ||
-                        (command.has_kv() && command.kv().verb() == messages::KvWrite::LOCK);
-  return is_vital && command.ByteSizeLong() <= small_write_bytes &&
+bool may_exceed_state_limit(const Command& command, at_state_limit declared,
+                            const state_space& space) {
+  return declared == at_state_limit::accepted_if_small &&
+         command.ByteSizeLong() <= small_write_bytes &&
          space.state_bytes < space.limit() + (space.limit() / 16);
 }
 
@@ -226,19 +171,20 @@ result<void> admit_write(const messages::Propose& request, std::uint64_t in_flig
   const bool may_fill = space.state_bytes + in_flight >= space.limit();
   if (!is_low && !may_fill && !is_crowded && !space.has_kv_quotas && !limits_instances)
     return {};
-  const bool is_exempt = may_use_reserve(request);
+  const auto policy = storage::space_policy_of(command);
+  const bool is_exempt = may_use_reserve(request.context(), policy.disk);
   if (is_exempt && (!limits_instances || command.has_kv()))
     return {};
-  const auto effect = writes_keys_or_catalog(command)
+  const auto effect = storage::has_growth_estimate(command)
                           ? inspect(command, space, state)
-                          : write_effect{.grows = !ignores_state_limit(command)};
+                          : write_effect{.grows = policy.limit != at_state_limit::accepted};
   if (!effect)
     return effect.error();
   if (is_exempt || effect->only_reports_or_deletes)
     return {};
   if (is_low)
     return disks_are_full();
-  if (is_full && effect->grows && !may_exceed_state_limit(command, space))
+  if (is_full && effect->grows && !may_exceed_state_limit(command, policy.limit, space))
     return state_is_full(space);
   if ((is_crowded || (may_fill && effect->grows)) && command.ByteSizeLong() > small_write_bytes) {
     messages::limit_reached<"raft_proposal_bytes_max">();

@@ -12,7 +12,14 @@ namespace troupe::storage {
 messages::CommandResult apply_acl(apply_context& batch, messages::AclWrite command);
 
 template <>
-struct command_traits<messages::AclWrite> {
+struct command_traits<messages::AclWrite> : without_author {
+  // A full state must not lock its operator out.
+  static space_policy space(const messages::AclWrite& command) {
+    const bool creates = command.token_set().create() || command.policy_set().create() ||
+                         command.role_set().create();
+    return {creates ? on_full_disk::refused : on_full_disk::accepted,
+            command.has_token_set() ? at_state_limit::accepted_if_small : at_state_limit::refused};
+  }
   static messages::CommandResult apply(apply_context& batch, messages::AclWrite& command) {
     return apply_acl(batch, std::move(command));
   }
@@ -28,7 +35,8 @@ struct command_traits<messages::AclWrite> {
 };
 
 template <>
-struct command_traits<messages::NodeTrustUpdate> : at_feature_level<7> {
+struct command_traits<messages::NodeTrustUpdate>
+    : at_feature_level<7>, with_space_policy<on_full_disk::accepted>, without_author {
   static messages::CommandResult apply(apply_context& batch, messages::NodeTrustUpdate& command) {
     return apply_node_trust(batch, command);
   }

@@ -17,6 +17,12 @@ unsigned feature_level_of(const messages::RestoreState& step);
 
 template <>
 struct command_traits<messages::RestoreState> {
+  // Its end frees one set of tables.
+  static space_policy space(const messages::RestoreState& step) {
+    const bool ends = step.has_finish() || step.has_abandon();
+    return {ends ? on_full_disk::accepted : on_full_disk::refused, at_state_limit::accepted};
+  }
+  static bool has_author(const messages::RestoreState& step) { return step.has_finish(); }
   static messages::CommandResult apply(apply_context& batch, messages::RestoreState& command) {
     return apply_restore(batch, command);
   }
@@ -26,7 +32,8 @@ struct command_traits<messages::RestoreState> {
 };
 
 template <>
-struct command_traits<messages::ClusterAdopt> : at_feature_level<8> {
+struct command_traits<messages::ClusterAdopt>
+    : at_feature_level<8>, with_space_policy<on_full_disk::accepted>, without_author {
   static messages::CommandResult apply(apply_context& batch, messages::ClusterAdopt& command);
 };
 

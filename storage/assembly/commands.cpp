@@ -23,7 +23,8 @@
 namespace troupe::storage {
 
 template <>
-struct command_traits<std::monostate> : at_feature_level<0> {
+struct command_traits<std::monostate>
+    : at_feature_level<0>, with_space_policy<on_full_disk::accepted_from_agents>, without_author {
   static messages::CommandResult apply(apply_context& /*batch*/, std::monostate /*none*/) {
     return refused("empty command");
   }
@@ -39,6 +40,18 @@ messages::CommandResult apply_command(apply_context& batch, messages::Command& c
 unsigned needed_vocabulary(const messages::Command& command) {
   return visit_kind(command, []<class Payload>(const Payload& payload) {
     return command_traits<Payload>::feature_level(payload);
+  });
+}
+
+space_policy space_policy_of(const messages::Command& command) {
+  return visit_kind(command, []<class Payload>(const Payload& payload) {
+    return command_traits<Payload>::space(payload);
+  });
+}
+
+bool has_author(const messages::Command& command) {
+  return visit_kind(command, []<class Payload>(const Payload& payload) {
+    return command_traits<Payload>::has_author(payload);
   });
 }
 

@@ -15,14 +15,16 @@ messages::CommandResult apply_join_token_use(apply_context& batch,
                                              const messages::JoinTokenUse& use);
 
 template <>
-struct command_traits<messages::CaRootSet> : at_feature_level<0> {
+struct command_traits<messages::CaRootSet>
+    : at_feature_level<0>, with_space_policy<on_full_disk::accepted_from_agents>, without_author {
   static messages::CommandResult apply(apply_context& batch, messages::CaRootSet& command) {
     return apply_ca_root(batch, std::move(command));
   }
 };
 
 template <>
-struct command_traits<messages::CaUpdate> {
+struct command_traits<messages::CaUpdate> : with_space_policy<on_full_disk::accepted_from_agents>,
+                                            without_author {
   static messages::CommandResult apply(apply_context& batch, messages::CaUpdate& command) {
     return apply_ca_update(batch, std::move(command));
   }
@@ -32,14 +34,16 @@ struct command_traits<messages::CaUpdate> {
 };
 
 template <>
-struct command_traits<messages::JoinTokenUse> : at_feature_level<0> {
+struct command_traits<messages::JoinTokenUse>
+    : at_feature_level<0>, with_space_policy<on_full_disk::accepted_from_agents>, without_author {
   static messages::CommandResult apply(apply_context& batch, messages::JoinTokenUse& command) {
     return apply_join_token_use(batch, command);
   }
 };
 
 template <>
-struct command_traits<messages::JoinTokenRevoke> : at_feature_level<7> {
+struct command_traits<messages::JoinTokenRevoke>
+    : at_feature_level<7>, with_space_policy<on_full_disk::accepted>, without_author {
   static messages::CommandResult apply(apply_context& batch, messages::JoinTokenRevoke& command);
 };
 

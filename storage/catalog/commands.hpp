@@ -20,7 +20,8 @@ messages::CommandResult assign_virtual_addresses(apply_context& batch,
                                                  const messages::AssignVirtualIps& command);
 
 template <>
-struct command_traits<messages::RegisterRequest> {
+struct command_traits<messages::RegisterRequest>
+    : with_space_policy<on_full_disk::accepted_from_agents>, without_author {
   static unsigned feature_level(const messages::RegisterRequest& command) {
     return messages::names_session(command) ? messages::session_check_feature_level : 0;
   }
@@ -30,7 +31,8 @@ struct command_traits<messages::RegisterRequest> {
 };
 
 template <>
-struct command_traits<messages::Registrations> {
+struct command_traits<messages::Registrations>
+    : with_space_policy<on_full_disk::accepted_from_agents>, without_author {
   static unsigned feature_level(const messages::Registrations& command) {
     unsigned level = 2;
     for (const auto& each : command.requests())
@@ -42,22 +44,28 @@ struct command_traits<messages::Registrations> {
   }
 };
 
+// It may end sessions, and so delete keys.
 template <>
-struct command_traits<messages::DeregisterRequest> : at_feature_level<0> {
+struct command_traits<messages::DeregisterRequest>
+    : at_feature_level<0>, with_space_policy<on_full_disk::accepted>, with_author {
   static messages::CommandResult apply(apply_context& batch, messages::DeregisterRequest& command) {
     return apply_deregister(batch, command);
   }
 };
 
 template <>
-struct command_traits<messages::CoordinateUpdates> : at_feature_level<0> {
+struct command_traits<messages::CoordinateUpdates>
+    : at_feature_level<0>,
+      with_space_policy<on_full_disk::refused, at_state_limit::accepted>,
+      without_author {
   static messages::CommandResult apply(apply_context& batch, messages::CoordinateUpdates& command) {
     return apply_coordinates(batch, command);
   }
 };
 
 template <>
-struct command_traits<messages::AssignVirtualIps> : at_feature_level<4> {
+struct command_traits<messages::AssignVirtualIps>
+    : at_feature_level<4>, with_space_policy<on_full_disk::accepted_from_agents>, without_author {
   static messages::CommandResult apply(apply_context& batch, messages::AssignVirtualIps& command) {
     return assign_virtual_addresses(batch, command);
   }

@@ -16,7 +16,8 @@ messages::CommandResult apply_cluster_id(apply_context& batch,
 messages::CommandResult apply_state_check(apply_context& batch, const messages::StateCheck& check);
 
 template <>
-struct command_traits<messages::AutopilotConfigurationSet> : at_feature_level<0> {
+struct command_traits<messages::AutopilotConfigurationSet>
+    : at_feature_level<0>, with_space_policy<on_full_disk::accepted_from_agents>, without_author {
   static messages::CommandResult apply(apply_context& batch,
                                        messages::AutopilotConfigurationSet& command) {
     return apply_autopilot(batch, std::move(command));
@@ -24,21 +25,24 @@ struct command_traits<messages::AutopilotConfigurationSet> : at_feature_level<0>
 };
 
 template <>
-struct command_traits<messages::ClusterIdSet> : at_feature_level<7> {
+struct command_traits<messages::ClusterIdSet>
+    : at_feature_level<7>, with_space_policy<on_full_disk::accepted_from_agents>, without_author {
   static messages::CommandResult apply(apply_context& batch, messages::ClusterIdSet& command) {
     return apply_cluster_id(batch, command);
   }
 };
 
 template <>
-struct command_traits<messages::StateCheck> : at_feature_level<7> {
+struct command_traits<messages::StateCheck>
+    : at_feature_level<7>, with_space_policy<on_full_disk::accepted_from_agents>, without_author {
   static messages::CommandResult apply(apply_context& batch, messages::StateCheck& command) {
     return apply_state_check(batch, command);
   }
 };
 
 template <>
-struct command_traits<messages::ReplicationSourceSet> : at_feature_level<7> {
+struct command_traits<messages::ReplicationSourceSet>
+    : at_feature_level<7>, with_space_policy<on_full_disk::accepted_from_agents>, without_author {
   static messages::CommandResult apply(apply_context& batch,
                                        messages::ReplicationSourceSet& command) {
     return apply_replication_source(batch.txn(), command);

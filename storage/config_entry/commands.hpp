@@ -22,8 +22,11 @@ messages::CommandResult apply_config_entry_set(apply_context& batch,
 messages::CommandResult apply_config_entry_delete(apply_context& batch,
                                                   const messages::ConfigEntryDelete& command);
 
+// An entry may be the fix for an outage, also when the state is full.
 template <>
-struct command_traits<messages::ConfigEntrySet> {
+struct command_traits<messages::ConfigEntrySet>
+    : with_space_policy<on_full_disk::accepted_from_agents, at_state_limit::accepted>,
+      without_author {
   static messages::CommandResult apply(apply_context& batch, messages::ConfigEntrySet& command) {
     return apply_config_entry_set(batch, std::move(command));
   }
@@ -38,7 +41,8 @@ struct command_traits<messages::ConfigEntrySet> {
 
 // A delete names its row by key, which every version handles alike.
 template <>
-struct command_traits<messages::ConfigEntryDelete> : at_feature_level<5> {
+struct command_traits<messages::ConfigEntryDelete>
+    : at_feature_level<5>, with_space_policy<on_full_disk::accepted>, without_author {
   static messages::CommandResult apply(apply_context& batch, messages::ConfigEntryDelete& command) {
     return apply_config_entry_delete(batch, command);
   }

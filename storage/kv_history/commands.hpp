@@ -11,13 +11,19 @@
 namespace troupe::storage {
 
 template <>
-struct command_traits<messages::KvApply> : at_feature_level<messages::kv_history_feature_level> {
+struct command_traits<messages::KvApply> : at_feature_level<messages::kv_history_feature_level>,
+                                           with_space_policy<on_full_disk::refused>,
+                                           with_author {
   static messages::CommandResult apply(apply_context& batch, messages::KvApply& command);
 };
 
 template <>
 struct command_traits<messages::KvTrackingWrite>
-    : at_feature_level<messages::kv_history_feature_level> {
+    : at_feature_level<messages::kv_history_feature_level>, with_author {
+  static space_policy space(const messages::KvTrackingWrite& command) {
+    const bool tracks = command.verb() == messages::KvTrackingWrite::TRACK;
+    return {tracks ? on_full_disk::refused : on_full_disk::accepted};
+  }
   static messages::CommandResult apply(apply_context& batch, messages::KvTrackingWrite& command);
   static std::string_view unknown_part(const messages::KvTrackingWrite& command) {
     return messages::KvTrackingWrite::Verb_IsValid(command.verb()) ? "" : "a KV history operation";
@@ -26,7 +32,9 @@ struct command_traits<messages::KvTrackingWrite>
 
 template <>
 struct command_traits<messages::KvHistoryTrim>
-    : at_feature_level<messages::kv_history_feature_level> {
+    : at_feature_level<messages::kv_history_feature_level>,
+      with_space_policy<on_full_disk::accepted_from_agents>,
+      without_author {
   static messages::CommandResult apply(apply_context& batch, messages::KvHistoryTrim& command);
 };
 

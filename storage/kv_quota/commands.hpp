@@ -9,7 +9,9 @@
 namespace troupe::storage {
 
 template <>
-struct command_traits<messages::KvQuotaWrite> : at_feature_level<messages::quota_feature_level> {
+struct command_traits<messages::KvQuotaWrite> : at_feature_level<messages::quota_feature_level>,
+                                                with_space_policy<on_full_disk::accepted>,
+                                                without_author {
   static messages::CommandResult apply(apply_context& batch, messages::KvQuotaWrite& command);
 };
 

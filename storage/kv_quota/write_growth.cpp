@@ -132,6 +132,12 @@ class catalog_estimate {
 
 }  // namespace
 
+bool has_growth_estimate(const Command& command) {
+  return command.has_kv() || command.has_kv_apply() || command.has_txn() ||
+         command.has_newer_txn() || command.has_register_() || command.has_newer_register() ||
+         command.has_registrations();
+}
+
 key_growth kv_growth_of(const transaction& txn, const Command& command) {
   key_growth growth;
   if (command.has_kv())

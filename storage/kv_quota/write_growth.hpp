@@ -21,4 +21,7 @@ struct catalog_growth {
 };
 catalog_growth catalog_growth_of(const transaction& txn, const messages::Command& command);
 
+// Whether the two functions above understand it.
+bool has_growth_estimate(const messages::Command& command);
+
 }  // namespace troupe::storage

@@ -9,7 +9,8 @@
 namespace troupe::storage {
 
 template <>
-struct command_traits<messages::PeeringWrite> {
+struct command_traits<messages::PeeringWrite>
+    : with_space_policy<on_full_disk::accepted_from_agents>, without_author {
   static unsigned feature_level(const messages::PeeringWrite& command) {
     return command.verb() > messages::PeeringWrite::PURGE || command.peering().datacenter_only()
                ? 8

@@ -14,7 +14,8 @@ messages::CommandResult apply_query_set(apply_context& batch, messages::Prepared
 messages::CommandResult apply_query_delete(apply_context& batch, const std::string& id);
 
 template <>
-struct command_traits<messages::PreparedQuerySet> {
+struct command_traits<messages::PreparedQuerySet>
+    : with_space_policy<on_full_disk::accepted_from_agents>, without_author {
   static unsigned feature_level(const messages::PreparedQuerySet& command) {
     return prepared_query_table::feature_level_of(command.query());
   }
@@ -24,7 +25,8 @@ struct command_traits<messages::PreparedQuerySet> {
 };
 
 template <>
-struct command_traits<messages::PreparedQueryDelete> : at_feature_level<0> {
+struct command_traits<messages::PreparedQueryDelete>
+    : at_feature_level<0>, with_space_policy<on_full_disk::accepted>, without_author {
   static messages::CommandResult apply(apply_context& batch,
                                        messages::PreparedQueryDelete& command) {
     return apply_query_delete(batch, command.id());

@@ -29,7 +29,18 @@ inline bool has_known_verb(const messages::TxnOp& op) {
 }
 
 template <>
-struct command_traits<messages::Txn> {
+struct command_traits<messages::Txn> : with_author {
+  static space_policy space(const messages::Txn& command) {
+    auto disk = on_full_disk::accepted;
+    for (const auto& op : command.ops()) {
+      if (const auto& verb = op.kv().verb(); verb == "set" || verb == "cas" || verb == "lock")
+        return {on_full_disk::refused};
+      if (!op.has_kv() && !op.node().verb().starts_with("delete") &&
+          !op.service().verb().starts_with("delete") && !op.check().verb().starts_with("delete"))
+        disk = on_full_disk::accepted_from_agents;
+    }
+    return {disk};
+  }
   static messages::CommandResult apply(apply_context& batch, messages::Txn& command) {
     return apply_txn(batch, command);
   }

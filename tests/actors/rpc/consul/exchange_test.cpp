@@ -12,6 +12,7 @@
 #include "messages/msgpack/fill_row.hpp"
 #include "messages/msgpack/transcode.hpp"
 #include "messages/proposal.pb.h"
+#include "storage/log_command.hpp"
 #include "tests/messages/random_message.hpp"
 
 namespace troupe::actors::consul {
@@ -49,8 +50,15 @@ TEST(consul_exchange, every_request_and_command_is_mapped_or_refused) {
     }
   }
   const auto& kinds = *m::Command::descriptor()->oneof_decl(0);
-  for (int i = 0; i < kinds.field_count(); ++i)
-    EXPECT_TRUE(consul_requests().lists(*kinds.field(i)->message_type())) << kinds.field(i)->name();
+  for (int i = 0; i < kinds.field_count(); ++i) {
+    m::Command command;
+    const auto& payload = *m::Command::GetReflection()->MutableMessage(&command, kinds.field(i));
+    // A command beyond 0.13.0's level is troupe's own, and is refused without a row.
+    if (storage::needed_vocabulary(command) > 9)
+      EXPECT_FALSE(consul_requests().find(*payload.GetDescriptor())) << kinds.field(i)->name();
+    else
+      EXPECT_TRUE(consul_requests().lists(*payload.GetDescriptor())) << kinds.field(i)->name();
+  }
 }
 
 TEST(consul_exchange, random_requests_end_whatever_the_server_responds) {
