@@ -6,6 +6,7 @@
 #include "gateway/cli/command_table.hpp"
 #include "gateway/cli/help_json.hpp"
 #include "gateway/cli/manual.hpp"
+#include "gateway/http/routes_json.hpp"
 #include "messages/go_compat/go_quote.hpp"
 
 namespace troupe::gateway::cli {
@@ -15,7 +16,8 @@ namespace {
 int help(const std::vector<command>& own, command_context& ctx) {
   std::string format = "text";
   ctx.flags.add("format", &format,
-                "Output format: text, man or json. man and json describe all commands.");
+                "Output format: text, man, json or routes. man and json describe all commands, and "
+                "routes all operations of the HTTP API, as JSON.");
   if (const auto done = ctx.parse_without_client())
     return *done;
   const auto commands = all_commands(own);
@@ -30,6 +32,10 @@ int help(const std::vector<command>& own, command_context& ctx) {
   }
   if (format == "man" || format == "json") {
     ctx.out(format == "man" ? manual(commands, ctx) : help_as_json(commands, ctx));
+    return 0;
+  }
+  if (format == "routes") {
+    ctx.out(routes_as_json());
     return 0;
   }
   if (format != "text")

@@ -1,11 +1,9 @@
-// What an endpoint is: two pure functions.
+// An endpoint turns an HTTP request into a message, and the reply into a response. Both functions
+// are pure, and endpoint<> has defaults for them.
 //
-//   struct kv_read {
-//     using message = ...;  // what is asked
-//     using reply = ...;    // what is answered
-//     static constexpr auto ask = target::router;
+//   struct kv_read : endpoint<m::KvGet> {
 //     static result<message> parse(api_request& http);
-//     static api_response render(reply& answer, const api_request& http);
+//     static api_response render(reply& found, const api_request& http);
 //   };
 //
 // With `static constexpr auto cached = cache_use::...` the agent's request cache may answer. With
@@ -14,9 +12,9 @@
 // has_stream = true` it takes ?stream, and `static constexpr row_names rows` names its rows then.
 // With `static constexpr bool is_row_array = true` shared rows are not rendered again: a reply with
 // rows is their JSON array, unchanged but for WAN addresses, and no header depends on a row.
-// serve<kv_read> in routes.cpp makes it a route; the gateway does the rest. An endpoint that needs
-// nobody's answer is a plain function from request and options to response. One that shows a read
-// as it is need not be written: shown_as_it_is<m::UsageQuery>.
+// serve<kv_read> in routes.cpp makes it a handler; the gateway does the rest. An endpoint that
+// needs nobody's answer is a plain function from request and options to response. One that shows a
+// read as it is need not be written: shown_as_it_is<m::UsageQuery>.
 #pragma once
 
 #include <cstdint>
@@ -95,6 +93,24 @@ m::result<Message> write_request(const api_request& http) {
   return request;
 }
 
+// By default it takes the options that all reads or all writes share, and responds with the reply.
+template <class Message, class Reply = actors::answer_to<Message>, target whom = target::router>
+struct endpoint {
+  using message = Message;
+  using reply = Reply;
+  static constexpr auto ask = whom;
+
+  static m::result<message> parse(api_request& http) {
+    if constexpr (requires(Message query) { query.mutable_options(); })
+      return read_query<Message>(http);
+    else
+      return write_request<Message>(http);
+  }
+  static api_response render(reply& found, const api_request& http) {
+    return json_response(found, http.pretty);
+  }
+};
+
 // Grows a long body in a few steps, since each copies it into new pages.
 inline void reserve_for_rows(std::string& body, std::size_t done, std::size_t all) {
   constexpr std::size_t growth_max = 16;
@@ -136,13 +152,9 @@ api_response array_response(const Rows& rows, const api_request& http) {
 
 // The answer's fields, and after them what is known of the answer.
 template <class Message>
-struct shown_as_it_is {
-  using message = Message;
-  using reply = actors::answer_to<Message>;
-  static constexpr auto ask = target::router;
+struct shown_as_it_is : endpoint<Message> {
   static constexpr bool meta_on_failure = true;
-  static m::result<message> parse(api_request& http) { return read_query<Message>(http); }
-  static api_response render(reply& answer, const api_request& http) {
+  static api_response render(actors::answer_to<Message>& answer, const api_request& http) {
     api_response response;
     response.content_type = json_type;
     m::json_writer out(response.body, http.pretty);

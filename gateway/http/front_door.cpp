@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "gateway/http/declared_parameters.hpp"
 #include "gateway/http/exact_name.hpp"
 #include "gateway/http/kv/kv_key.hpp"
 #include "gateway/http/url.hpp"
@@ -182,23 +183,25 @@ admission admit_route(const api_request& request, const route& found,
   admission admitted;
   if (request.method == http_method::options) {
     admitted.refused = empty_response();
-    if (found.is_query) {
+    if (found.traits->is_prepared_query) {
       admitted.refused->content_type = json_type;
       admitted.refused->body = "{}";
     }
     admitted.refused->header("Allow", found.allowed());
-  } else if (const auto run = found.handler(request.method); run == nullptr) {
+  } else if (const auto* wanted = found.find(request.method); wanted == nullptr) {
     admitted.refused = text_response(405, "method " + request.method_text + " not allowed");
     auto allowed = found.allowed();
-    if (found.is_query)
+    if (found.traits->is_prepared_query)
       allowed.erase(0, allowed.find(',') + 1);
     admitted.refused->header("Allow", allowed);
   } else if (is_restricted_write(request, options)) {
     admitted.refused = text_response(403, "Access is restricted");
   } else if (request.query_is_broken) {
     admitted.refused = text_response(500, "");
+  } else if (const auto known = check_parameters(request, *wanted); !known) {
+    admitted.refused = render_failure(known.error());
   } else {
-    admitted.run = run;
+    admitted.run = wanted->run;
     admitted.found = &found;
   }
   if (admitted.refused)

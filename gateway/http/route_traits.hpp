@@ -42,6 +42,7 @@ struct route_traits {
   body_kind body;
   admit_as admission;
   audited_objects objects;
+  bool is_prepared_query = false;  // Consul responds to OPTIONS and sets Allow differently there
 };
 
 inline constexpr route_traits plain_route{body_kind::small, admit_as::method, url_only};

@@ -1,48 +1,27 @@
 // Which handler a path and method lead to. The routes themselves: each feature's routes.cpp.
 #pragma once
 
-#include <array>
-#include <cstddef>
+#include <span>
 #include <string>
 #include <string_view>
+#include <vector>
 
-#include "gateway/http/api_request.hpp"
-#include "gateway/http/route_traits.hpp"
+#include "gateway/http/operation.hpp"
 
 namespace troupe::gateway {
 
-class exchange;
-class gateway;
-
-using route_handler = void (*)(gateway& self, exchange& what);
-
-struct method_handler {
-  http_method method = http_method::other;
-  route_handler run = nullptr;  // none: the end of a route's list
-};
-
-// Not defined: a route that reaches it does not compile.
-void a_route_that_writes_must_declare_its_traits();
-
+// The operations that share a pattern.
 struct route {
-  using handlers = std::array<method_handler, 4>;
+  std::string_view pattern;
+  std::vector<const operation*> methods;  // the first of each
+  const route_traits* traits = &plain_route;
 
-  consteval route(std::string_view path, handlers all, route_traits declared, bool query = false)
-      : pattern(path), methods(all), traits(declared), is_query(query) {}
-  consteval route(std::string_view path, handlers only_get) : route(path, only_get, plain_route) {
-    if (methods[0].method != http_method::get || methods[1].method != http_method::other)
-      a_route_that_writes_must_declare_its_traits();
-  }
-
-  std::string_view pattern;  // ends in a slash: every path that starts with it
-  handlers methods;
-  route_traits traits;
-  bool is_query;  // /v1/query/...: another answer to OPTIONS, another Allow
-
-  route_handler handler(http_method method) const;
+  const operation* find(http_method method) const;
   // "OPTIONS,GET,PUT"
   std::string allowed() const;
 };
+
+std::span<const route_table> route_tables();
 
 // "GET"; empty for a method that no route has.
 std::string_view name_of(http_method method);

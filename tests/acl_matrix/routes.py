@@ -1,26 +1,19 @@
-"""The routes and methods of the HTTP API, read from its source."""
+"""What the matrix takes from the program's route table."""
 
-import pathlib
 import re
 
-FOLDER = pathlib.Path(__file__).resolve().parents[2] / "gateway" / "http"
-SOURCE = "".join(file.read_text() for file in sorted(FOLDER.rglob("routes.cpp")))
-# {GET, &handler}, no(GET), get<endpoint>, get_acl<endpoint> or get_version
-HANDLER = re.compile(r"\{(GET|PUT|POST|DELETE),[^}]*\}|\w+\((GET|PUT|POST|DELETE)\)|\b(get|put|post|del)(?:_\w+)?(?:<\w+>)?")
+from acl_matrix.case import Case
+from support.route_table import route_table, wire_name
+
+# Which of four tokens hold a permission that does not depend on a name.
+JUDGED_TOKENS = {"anonymous", "reader", "operator", "acl_admin"}
+HOLDERS = {"none": JUDGED_TOKENS, "acl:read": {"reader", "acl_admin"}, "acl:write": {"acl_admin"}}
+for resource in ("operator", "keyring", "agent", "mesh"):
+    HOLDERS |= {f"{resource}:read": {"reader", "operator"}, f"{resource}:write": {"operator"}}
 
 
-def parse_routes(source):
-    """{(method, pattern)}. Syntax that is not understood is an error, so that no route is overlooked."""
-    table = re.sub(r"//.*", "", "".join(re.findall(r"route \w*routes\[\] = \{(.*?)\n\};", source, re.S)))
-    before, *parts = re.split(r'\{\s*"(/[^"]*)"', table)
-    assert parts and not before.strip(), f"cannot parse the route table at {before}"
-    routes = set()
-    for pattern, handlers in zip(parts[::2], parts[1::2], strict=True):
-        assert re.fullmatch(r"([\s{},]|true|\w+_route)*", HANDLER.sub("", handlers)), f"cannot parse the handlers of {pattern}"
-        for groups in HANDLER.findall(handlers):
-            method = "".join(groups).upper()
-            routes.add(("DELETE" if method == "DEL" else method, pattern))
-    return routes
+def declared_routes():
+    return {(each["method"], each["pattern"]) for each in route_table().operations}
 
 
 def route_of(case, routes):
@@ -28,3 +21,16 @@ def route_of(case, routes):
     path = case.target.partition("?")[0]
     matches = [pattern for _, pattern in routes if pattern == path or (pattern.endswith("/") and path.startswith(pattern))]
     return case.method, max(matches, key=len, default=path)
+
+
+def operations_without(cases):
+    routes = declared_routes()
+    covered = {route_of(case, routes) for case in cases if not case.is_dns}
+    return [each for each in route_table().operations if (each["method"], each["pattern"]) not in covered]
+
+
+def derived_case(operation):
+    """The least request that the operation's row allows."""
+    path = re.sub(r"{\w+}", "a", operation["path"])
+    query = "&".join(f"{wire_name(name)}=1" for name in route_table().query_of(operation) if name.endswith("!"))
+    return Case(f"{operation['method']} {path}{query and '?'}{query}", {} if "body" in operation else None, in_consul=False)

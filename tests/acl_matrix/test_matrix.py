@@ -1,13 +1,17 @@
 """Every route and DNS, with every token, at a server and a client, responds as Consul does or as differences.txt says."""
 
 import collections
+import contextlib
 import os
 
 import pytest
 
 from acl_matrix import table
+from acl_matrix.cluster import Agent
 from acl_matrix.observe import CASES, observe
-from acl_matrix.routes import SOURCE, parse_routes, route_of
+from acl_matrix.outcome import http_outcome
+from acl_matrix.routes import HOLDERS, JUDGED_TOKENS, declared_routes, derived_case, operations_without, route_of
+from acl_matrix.seed import create_tokens
 from support.agent import BINARY
 
 pytestmark = pytest.mark.safety
@@ -17,18 +21,22 @@ DIFFERENCES = table.parse(table.DIFFERENCES.read_text())
 EXPECTED = table.merge(RECORDED + DIFFERENCES)
 
 
-def test_the_cases_cover_every_route_and_method():
-    routes = parse_routes(SOURCE)
-    assert {route_of(case, routes) for case in CASES if not case.is_dns} == routes
+def test_every_case_has_a_route():
+    routes = declared_routes()
+    assert {route_of(case, routes) for case in CASES if not case.is_dns} <= routes
 
 
-def test_no_route_is_overlooked():
-    def with_route(handlers):
-        return parse_routes(SOURCE.replace("routes[] = {", 'routes[] = {{"/v1/new", {{' + handlers + "}}},"))
-
-    assert with_route("del<a>, {PUT, &b}") - parse_routes(SOURCE) == {("DELETE", "/v1/new"), ("PUT", "/v1/new")}
-    with pytest.raises(AssertionError, match="cannot parse the handlers of /v1/new"):
-        with_route("get<a>, patch<b>")
+def test_an_operation_without_a_case_requires_what_its_row_says():
+    # Without the cases of these reads, so that the test always has operations to judge.
+    operations = operations_without([case for case in CASES if not case.name.startswith("GET /v1/operator/autopilot/")])
+    assert len(operations) >= 3
+    assert [each["path"] for each in operations if each.get("acl") not in HOLDERS] == [], "write a case for these: see README.md"
+    with contextlib.closing(Agent(BINARY, "s1")) as server:
+        server.wait_for_leader()
+        create_tokens(server)
+        for each in operations:
+            outcomes = {token: http_outcome(server, derived_case(each), token, {}) for token in JUDGED_TOKENS}
+            assert {token for token, outcome in outcomes.items() if not outcome.startswith("403")} == HOLDERS[each["acl"]], (each, outcomes)
 
 
 def test_every_cell_has_an_expected_value():

@@ -191,10 +191,6 @@ api_response acl_token_read::render(m::AclTokens& answer, const api_request& htt
   return acl_token_self::render(answer, http);
 }
 
-result<m::AclTokenGet> acl_token_self::parse(api_request& http) {
-  return read_query<m::AclTokenGet>(http);
-}
-
 api_response acl_token_self::render(m::AclTokens& answer, const api_request& http) {
   if (answer.tokens().empty() || token_has_expired(answer.tokens(0).expiration_time()))
     return failed_read(403, "token does not exist: ACL not found",
@@ -267,10 +263,6 @@ result<m::Propose> acl_policy_delete::parse(api_request& http) {
 
 api_response acl_policy_delete::render(m::CommandResult& answer, const api_request& /*http*/) {
   return deleted(answer, "policy");
-}
-
-result<m::AclPoliciesQuery> acl_policy_list::parse(api_request& http) {
-  return read_query<m::AclPoliciesQuery>(http);
 }
 
 // Without what the policies say.

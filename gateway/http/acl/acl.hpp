@@ -10,16 +10,9 @@
 namespace troupe::gateway {
 
 // A write; what it answers with is the row as it stands then.
-struct acl_write {
-  using message = m::Propose;
-  using reply = m::CommandResult;
-  static constexpr auto ask = target::router;
-};
+struct acl_write : endpoint<m::Propose> {};
 template <class Query>
-struct acl_read {
-  using message = Query;
-  using reply = actors::answer_to<Query>;
-  static constexpr auto ask = target::router;
+struct acl_read : endpoint<Query> {
   static constexpr bool meta_on_failure = true;
 };
 
@@ -57,7 +50,6 @@ struct acl_token_read : acl_read<m::AclTokenGet> {
   static api_response render(reply& answer, const api_request& http);
 };
 struct acl_token_self : acl_read<m::AclTokenGet> {
-  static m::result<message> parse(api_request& http);
   static api_response render(reply& answer, const api_request& http);
 };
 bool is_clone(const api_request& http);
@@ -77,7 +69,6 @@ struct acl_policy_delete : acl_write {
   static api_response render(reply& answer, const api_request& http);
 };
 struct acl_policy_list : acl_read<m::AclPoliciesQuery> {
-  static m::result<message> parse(api_request& http);
   static api_response render(reply& answer, const api_request& http);
 };
 struct acl_policy_read : acl_read<m::AclPolicyGet> {
@@ -131,7 +122,6 @@ struct acl_auth_method_delete : acl_write {
   static api_response render(reply& answer, const api_request& http);
 };
 struct acl_auth_method_list : acl_read<m::AclAuthMethodsQuery> {
-  static m::result<message> parse(api_request& http);
   static api_response render(reply& answer, const api_request& http);
 };
 struct acl_auth_method_read : acl_read<m::AclAuthMethodsQuery> {
@@ -158,10 +148,7 @@ struct acl_binding_rule_read : acl_read<m::AclBindingRulesQuery> {
   static m::result<message> parse(api_request& http);
   static api_response render(reply& answer, const api_request& http);
 };
-struct acl_login {
-  using message = m::AclLogin;
-  using reply = m::AclLoggedIn;
-  static constexpr auto ask = target::router;
+struct acl_login : endpoint<m::AclLogin> {
   static m::result<message> parse(api_request& http);
   static api_response render(reply& answer, const api_request& http);
 };
@@ -184,14 +171,10 @@ struct acl_why : acl_read<m::AclRightsQuery> {
   static m::result<message> parse(api_request& http);
   static api_response render(reply& answer, const api_request& http);
 };
-struct acl_replication : acl_read<m::AclReplicationQuery> {
-  static m::result<message> parse(api_request& http);
-  static api_response render(reply& answer, const api_request& http);
-};
+struct acl_replication : acl_read<m::AclReplicationQuery> {};
 // While access control is not in force: who would have been refused what by this datacenter's
 // servers.
 struct acl_refusals : acl_read<m::AclRefusalsQuery> {
-  static m::result<message> parse(api_request& http);
   static api_response render(reply& answer, const api_request& http);
 };
 

@@ -68,10 +68,6 @@ api_response acl_auth_method_delete::render(m::CommandResult& answer, const api_
   return deleted(answer, "auth method");
 }
 
-result<m::AclAuthMethodsQuery> acl_auth_method_list::parse(api_request& http) {
-  return read_query<m::AclAuthMethodsQuery>(http);
-}
-
 // Without their configuration.
 api_response acl_auth_method_list::render(m::AclAuthMethods& answer, const api_request& http) {
   for (auto& method : *answer.mutable_methods())

@@ -19,10 +19,6 @@ m::result<m::Propose> node_trust_write(const api_request& http, m::NodeTrustUpda
 
 }  // namespace
 
-m::result<m::AclNodeTrustQuery> acl_tokenless_read::parse(api_request& http) {
-  return read_query<m::AclNodeTrustQuery>(http);
-}
-
 api_response acl_tokenless_read::render(m::AclNodeTrust& answer, const api_request& http) {
   m::AclTokenlessAgentsBody body;
   body.set_allowed(answer.tokenless_agents());
@@ -42,10 +38,6 @@ m::result<m::Propose> acl_tokenless_update::parse(api_request& http) {
 
 api_response acl_tokenless_update::render(m::CommandResult& answer, const api_request& /*http*/) {
   return answer.error().empty() ? json_text_response("true") : text_response(500, answer.error());
-}
-
-m::result<m::AclNodeTrustQuery> acl_revoked_node_list::parse(api_request& http) {
-  return read_query<m::AclNodeTrustQuery>(http);
 }
 
 api_response acl_revoked_node_list::render(m::AclNodeTrust& answer, const api_request& http) {

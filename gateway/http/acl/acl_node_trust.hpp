@@ -7,7 +7,6 @@ namespace troupe::gateway {
 
 // GET /v1/acl/tokenless-agents
 struct acl_tokenless_read : acl_read<m::AclNodeTrustQuery> {
-  static m::result<message> parse(api_request& http);
   static api_response render(reply& answer, const api_request& http);
 };
 
@@ -19,7 +18,6 @@ struct acl_tokenless_update : acl_write {
 
 // GET /v1/acl/revoked-nodes
 struct acl_revoked_node_list : acl_read<m::AclNodeTrustQuery> {
-  static m::result<message> parse(api_request& http);
   static api_response render(reply& answer, const api_request& http);
 };
 

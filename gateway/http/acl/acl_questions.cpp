@@ -129,20 +129,8 @@ api_response acl_why_response(const acl::permissions& may, const api_request& ht
   return response;
 }
 
-result<m::AclRefusalsQuery> acl_refusals::parse(api_request& http) {
-  return read_query<m::AclRefusalsQuery>(http);
-}
-
 api_response acl_refusals::render(m::AclRefusals& answer, const api_request& http) {
   return array_response(answer.refusals(), http);
-}
-
-result<m::AclReplicationQuery> acl_replication::parse(api_request& http) {
-  return read_query<m::AclReplicationQuery>(http);
-}
-
-api_response acl_replication::render(m::AclReplication& answer, const api_request& http) {
-  return json_response(answer, http.pretty);
 }
 
 // -- what is the same for everybody ----------------------------------------------------

@@ -11,34 +11,22 @@ namespace troupe::gateway {
 
 // -- the node ------------------------------------------------------------------
 
-struct agent_self {
-  using message = m::AgentSelfQuery;
-  using reply = m::AgentSelf;
-  static constexpr auto ask = target::self;
+struct agent_self : endpoint<m::AgentSelfQuery, m::AgentSelf, target::self> {
   static m::result<message> parse(api_request& http);
   static api_response render(reply& answer, const api_request& http);
 };
 
-struct agent_members {
-  using message = m::MembersQuery;
-  using reply = m::MembersJson;
-  static constexpr auto ask = target::self;
+struct agent_members : endpoint<m::MembersQuery, m::MembersJson, target::self> {
   static m::result<message> parse(api_request& http);
   static api_response render(reply& answer, const api_request& http);
 };
 
-struct agent_leave {
-  using message = m::LeaveRequest;
-  using reply = m::Done;
-  static constexpr auto ask = target::node;
+struct agent_leave : endpoint<m::LeaveRequest, m::Done, target::node> {
   static m::result<message> parse(api_request& http);
   static api_response render(reply& answer, const api_request& http);
 };
 
-struct agent_reload {
-  using message = m::ReloadRequest;
-  using reply = m::Reloaded;
-  static constexpr auto ask = target::node;
+struct agent_reload : endpoint<m::ReloadRequest, m::Reloaded, target::node> {
   static m::result<message> parse(api_request& http);
   static api_response render(reply& answer, const api_request& http);
 };
@@ -48,53 +36,36 @@ api_response openapi_description(const api_request& http, const gateway_options&
 
 // -- what is registered here ---------------------------------------------------
 
-struct agent_services {
-  using message = m::LocalServicesQuery;
-  using reply = m::LocalServices;
-  static constexpr auto ask = target::registry;
+struct agent_services : endpoint<m::LocalServicesQuery, m::LocalServices, target::registry> {
   static m::result<message> parse(api_request& http);
   static api_response render(reply& answer, const api_request& http);
 };
 
 // The same without ?filter and ?pretty.
-struct agent_services_json {
-  using message = m::LocalServicesJsonQuery;
-  using reply = m::LocalServicesJson;
-  static constexpr auto ask = target::registry;
+struct agent_services_json
+    : endpoint<m::LocalServicesJsonQuery, m::LocalServicesJson, target::registry> {
   static m::result<message> parse(api_request& http);
   static api_response render(reply& answer, const api_request& http);
 };
 
 // [?hash=&wait=]: waits for another content.
-struct agent_service {
-  using message = m::LocalServiceQuery;
-  using reply = m::LocalService;
-  static constexpr auto ask = target::registry;
+struct agent_service : endpoint<m::LocalServiceQuery, m::LocalService, target::registry> {
   static m::result<message> parse(api_request& http);
   static api_response render(reply& answer, const api_request& http);
 };
 
-struct agent_checks {
-  using message = m::LocalChecksQuery;
-  using reply = m::LocalChecks;
-  static constexpr auto ask = target::registry;
+struct agent_checks : endpoint<m::LocalChecksQuery, m::LocalChecks, target::registry> {
   static m::result<message> parse(api_request& http);
   static api_response render(reply& answer, const api_request& http);
 };
 
 // The status code tells the health: 200, 429 warning, 503 critical, 404 unknown.
-struct agent_health_by_id {
-  using message = m::LocalHealthQuery;
-  using reply = m::LocalHealth;
-  static constexpr auto ask = target::registry;
+struct agent_health_by_id : endpoint<m::LocalHealthQuery, m::LocalHealth, target::registry> {
   static m::result<message> parse(api_request& http);
   static api_response render(reply& answer, const api_request& http);
 };
 
-struct agent_health_by_name {
-  using message = m::LocalHealthQuery;
-  using reply = m::LocalHealth;
-  static constexpr auto ask = target::registry;
+struct agent_health_by_name : endpoint<m::LocalHealthQuery, m::LocalHealth, target::registry> {
   static m::result<message> parse(api_request& http);
   static api_response render(reply& answer, const api_request& http);
 };

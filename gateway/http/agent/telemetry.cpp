@@ -67,8 +67,4 @@ result<m::AgentHostQuery> agent_host::parse(api_request& http) {
   return query;
 }
 
-api_response agent_host::render(m::AgentHost& answer, const api_request& http) {
-  return json_response(answer, http.pretty);
-}
-
 }  // namespace troupe::gateway

@@ -8,20 +8,13 @@
 namespace troupe::gateway {
 
 // [?format=prometheus], or a scraper's Accept.
-struct agent_metrics {
-  using message = m::AgentMetricsQuery;
-  using reply = m::AgentMetrics;
-  static constexpr auto ask = target::self;
+struct agent_metrics : endpoint<m::AgentMetricsQuery, m::AgentMetrics, target::self> {
   static m::result<message> parse(api_request& http);
   static api_response render(reply& answer, const api_request& http);
 };
 
-struct agent_host {
-  using message = m::AgentHostQuery;
-  using reply = m::AgentHost;
-  static constexpr auto ask = target::self;
+struct agent_host : endpoint<m::AgentHostQuery, m::AgentHost, target::self> {
   static m::result<message> parse(api_request& http);
-  static api_response render(reply& answer, const api_request& http);
 };
 
 }  // namespace troupe::gateway

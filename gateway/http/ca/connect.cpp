@@ -64,18 +64,10 @@ api_response connect_ca_roots::render(m::CaRoots& answer, const api_request& htt
   return response;
 }
 
-result<m::CaRootsQuery> agent_ca_roots::parse(api_request& http) {
-  return read_query<m::CaRootsQuery>(http);
-}
-
 api_response agent_ca_roots::render(m::CaRoots& answer, const api_request& http) {
   auto response = json_response(answer, http.pretty);
   add_query_meta(response, answer.meta(), roots_style);
   return response;
-}
-
-result<m::CaConfigurationQuery> connect_ca_configuration::parse(api_request& http) {
-  return read_query<m::CaConfigurationQuery>(http);
 }
 
 api_response connect_ca_configuration::render(m::CaConfigurations& answer,
@@ -135,17 +127,6 @@ api_response agent_ca_leaf::render(m::LeafCertificate& answer, const api_request
   auto response = json_response(answer, http.pretty);
   response.header("X-Consul-Index", answer.modify_index());
   return response;
-}
-
-result<m::Propose> assign_virtual_ips::parse(api_request& http) {
-  auto request = write_request<m::Propose>(http);
-  if (!request)
-    return request;
-  if (auto read = decode_body(http, *request->mutable_command()->mutable_virtual_ips(),
-                              {.ignore_unknown = true});
-      !read)
-    return read.error();
-  return request;
 }
 
 api_response assign_virtual_ips::render(m::CommandResult& answer, const api_request& http) {

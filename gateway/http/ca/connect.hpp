@@ -3,60 +3,41 @@
 
 #include "actors/mesh/ca/requests.hpp"
 #include "actors/rpc/writes.hpp"
-#include "gateway/http/endpoint.hpp"
+#include "gateway/http/write_endpoint.hpp"
 #include "messages/ca/connect.pb.h"
+#include "messages/command.pb.h"
 
 namespace troupe::gateway {
 
 // [?pem=true]: the certificates alone.
-struct connect_ca_roots {
-  using message = m::CaRootsQuery;
-  using reply = m::CaRoots;
-  static constexpr auto ask = target::router;
+struct connect_ca_roots : endpoint<m::CaRootsQuery> {
   static m::result<message> parse(api_request& http);
   static api_response render(reply& answer, const api_request& http);
 };
 
-struct agent_ca_roots {
-  using message = m::CaRootsQuery;
-  using reply = m::CaRoots;
-  static constexpr auto ask = target::router;
+struct agent_ca_roots : endpoint<m::CaRootsQuery> {
   static constexpr auto cached = cache_use::always;
-  static m::result<message> parse(api_request& http);
   static api_response render(reply& answer, const api_request& http);
 };
 
-struct connect_ca_configuration {
-  using message = m::CaConfigurationQuery;
-  using reply = m::CaConfigurations;
-  static constexpr auto ask = target::router;
-  static m::result<message> parse(api_request& http);
+struct connect_ca_configuration : endpoint<m::CaConfigurationQuery> {
   static api_response render(reply& answer, const api_request& http);
 };
 
-struct connect_ca_configure {
-  using message = m::CaConfigure;
-  using reply = m::CaConfigured;
-  static constexpr auto ask = target::router;
+struct connect_ca_configure : endpoint<m::CaConfigure> {
   static m::result<message> parse(api_request& http);
   static api_response render(reply& answer, const api_request& http);
 };
 
 // A service's certificate with its key. Blocks while it is the one that ?index= names.
-struct agent_ca_leaf {
-  using message = m::LeafQuery;
-  using reply = m::LeafCertificate;
-  static constexpr auto ask = target::leaves;
+struct agent_ca_leaf : endpoint<m::LeafQuery, m::LeafCertificate, target::leaves> {
   static m::result<message> parse(api_request& http);
   static api_response render(reply& answer, const api_request& http);
 };
 
 // Addresses that an operator gives to a service.
-struct assign_virtual_ips {
-  using message = m::Propose;
-  using reply = m::CommandResult;
-  static constexpr auto ask = target::router;
-  static m::result<message> parse(api_request& http);
+struct assign_virtual_ips : command_endpoint<&m::Command::mutable_virtual_ips,
+                                             m::json_read_options{.ignore_unknown = true}> {
   static api_response render(reply& answer, const api_request& http);
 };
 

@@ -7,10 +7,7 @@
 
 namespace troupe::gateway {
 
-struct make_join_token {
-  using message = m::JoinTokenRequest;
-  using reply = m::JoinToken;
-  static constexpr auto ask = target::router;
+struct make_join_token : endpoint<m::JoinTokenRequest> {
   static m::result<message> parse(api_request& http);
   static api_response render(reply& answer, const api_request& http);
 };

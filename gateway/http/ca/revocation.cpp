@@ -47,11 +47,7 @@ bool is_signed_by_a_root(const std::string& token, const m::CaRoots& roots) {
   return m::jwt::verified_claims(token, keys).has_value();
 }
 
-struct revoke_join_token {
-  using message = m::Propose;
-  using reply = m::CommandResult;
-  static constexpr auto ask = target::router;
-
+struct revoke_join_token : endpoint<m::Propose> {
   static m::result<message> parse(api_request& http) {
     auto request = write_request<m::Propose>(http);
     if (!request)

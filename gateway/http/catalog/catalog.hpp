@@ -35,35 +35,23 @@ m::result<Message> read_selected(const api_request& http, m::ServiceSelection::B
   return query;
 }
 
-struct catalog_register {
-  using message = m::Propose;
-  using reply = m::CommandResult;
-  static constexpr auto ask = target::router;
+struct catalog_register : endpoint<m::Propose> {
   static m::result<message> parse(api_request& http);
   static api_response render(reply& answer, const api_request& http);
 };
 
-struct catalog_deregister {
-  using message = m::Propose;
-  using reply = m::CommandResult;
-  static constexpr auto ask = target::router;
+struct catalog_deregister : endpoint<m::Propose> {
   static m::result<message> parse(api_request& http);
   static api_response render(reply& answer, const api_request& http);
 };
 
-struct catalog_datacenters {
-  using message = m::DatacentersQuery;
-  using reply = m::Datacenters;
-  static constexpr auto ask = target::router;
+struct catalog_datacenters : endpoint<m::DatacentersQuery> {
   static constexpr auto cached = cache_use::when_asked;
   static m::result<message> parse(api_request& http);
   static api_response render(reply& answer, const api_request& http);
 };
 
-struct catalog_nodes {
-  using message = m::NodesQuery;
-  using reply = m::Nodes;
-  static constexpr auto ask = target::router;
+struct catalog_nodes : endpoint<m::NodesQuery> {
   static constexpr auto shared = sharing::always;
   static constexpr bool is_row_array = true;
   static constexpr bool has_stream = true;
@@ -73,10 +61,7 @@ struct catalog_nodes {
   static api_response render(reply& answer, const api_request& http);
 };
 
-struct catalog_services {
-  using message = m::ServicesQuery;
-  using reply = m::Services;
-  static constexpr auto ask = target::router;
+struct catalog_services : endpoint<m::ServicesQuery> {
   static constexpr auto shared = sharing::always;
   static constexpr bool has_stream = true;
   static constexpr row_names rows = service_row;
@@ -87,10 +72,7 @@ struct catalog_services {
 };
 
 template <m::ServiceSelection::By by>
-struct catalog_service_by {
-  using message = m::ServiceNodesQuery;
-  using reply = m::ServiceNodes;
-  static constexpr auto ask = target::router;
+struct catalog_service_by : endpoint<m::ServiceNodesQuery> {
   static constexpr auto shared = sharing::always;
   static constexpr bool is_row_array = true;
   static constexpr bool has_stream = true;
@@ -104,10 +86,7 @@ using catalog_service = catalog_service_by<m::ServiceSelection::NAME>;
 using catalog_connect = catalog_service_by<m::ServiceSelection::CONNECT>;
 
 // {"Node":{},"Services":{id:{}}}
-struct catalog_node {
-  using message = m::NodeServicesQuery;
-  using reply = m::NodeServices;
-  static constexpr auto ask = target::router;
+struct catalog_node : endpoint<m::NodeServicesQuery> {
   static constexpr auto shared = sharing::when_worth_it;
   static constexpr bool meta_on_failure = true;
   static m::result<message> parse(api_request& http);
@@ -115,10 +94,7 @@ struct catalog_node {
 };
 
 // {"Node":{},"Services":[{}]}
-struct catalog_node_services {
-  using message = m::NodeServicesQuery;
-  using reply = m::NodeServices;
-  static constexpr auto ask = target::router;
+struct catalog_node_services : endpoint<m::NodeServicesQuery> {
   static constexpr auto shared = sharing::when_worth_it;
   static constexpr bool meta_on_failure = true;
   static m::result<message> parse(api_request& http);

@@ -35,10 +35,6 @@ api_response coordinate_datacenters::render(m::DatacenterMaps& answer, const api
   return array_response(answer.maps(), http);
 }
 
-result<m::CoordinatesQuery> coordinate_nodes::parse(api_request& http) {
-  return read_query<m::CoordinatesQuery>(http);
-}
-
 api_response coordinate_nodes::render(m::Coordinates& answer, const api_request& http) {
   keep_segment(http, answer);
   return list_response(answer.meta(), answer.coordinates(), http, coordinate_style);

@@ -9,35 +9,22 @@
 
 namespace troupe::gateway {
 
-struct coordinate_datacenters {
-  using message = m::DatacenterMapsQuery;
-  using reply = m::DatacenterMaps;
-  static constexpr auto ask = target::router;
+struct coordinate_datacenters : endpoint<m::DatacenterMapsQuery> {
   static m::result<message> parse(api_request& http);
   static api_response render(reply& answer, const api_request& http);
 };
 
-struct coordinate_nodes {
-  using message = m::CoordinatesQuery;
-  using reply = m::Coordinates;
-  static constexpr auto ask = target::router;
+struct coordinate_nodes : endpoint<m::CoordinatesQuery> {
   static constexpr auto shared = sharing::always;
+  static api_response render(reply& answer, const api_request& http);
+};
+
+struct coordinate_node : endpoint<m::NodeCoordinatesQuery> {
   static m::result<message> parse(api_request& http);
   static api_response render(reply& answer, const api_request& http);
 };
 
-struct coordinate_node {
-  using message = m::NodeCoordinatesQuery;
-  using reply = m::Coordinates;
-  static constexpr auto ask = target::router;
-  static m::result<message> parse(api_request& http);
-  static api_response render(reply& answer, const api_request& http);
-};
-
-struct coordinate_update {
-  using message = m::UpdateCoordinate;
-  using reply = m::Done;
-  static constexpr auto ask = target::router;
+struct coordinate_update : endpoint<m::UpdateCoordinate> {
   static m::result<message> parse(api_request& http);
   static api_response render(reply& answer, const api_request& http);
 };

@@ -7,10 +7,7 @@
 
 namespace troupe::gateway {
 
-struct health_node {
-  using message = m::NodeChecksQuery;
-  using reply = m::HealthChecks;
-  static constexpr auto ask = target::router;
+struct health_node : endpoint<m::NodeChecksQuery> {
   static constexpr auto shared = sharing::when_worth_it;
   static constexpr bool is_row_array = true;
   static constexpr bool meta_on_failure = true;
@@ -18,10 +15,7 @@ struct health_node {
   static api_response render(reply& answer, const api_request& http);
 };
 
-struct health_checks {
-  using message = m::ServiceChecksQuery;
-  using reply = m::HealthChecks;
-  static constexpr auto ask = target::router;
+struct health_checks : endpoint<m::ServiceChecksQuery> {
   static constexpr auto shared = sharing::always;
   static constexpr bool is_row_array = true;
   static constexpr bool has_stream = true;
@@ -31,10 +25,7 @@ struct health_checks {
   static api_response render(reply& answer, const api_request& http);
 };
 
-struct health_state {
-  using message = m::ChecksInStateQuery;
-  using reply = m::HealthChecks;
-  static constexpr auto ask = target::router;
+struct health_state : endpoint<m::ChecksInStateQuery> {
   static constexpr auto shared = sharing::always;
   static constexpr bool is_row_array = true;
   static constexpr bool has_stream = true;
@@ -45,10 +36,7 @@ struct health_state {
 };
 
 template <m::ServiceSelection::By by>
-struct health_service_by {
-  using message = m::ServiceHealthQuery;
-  using reply = m::ServiceHealth;
-  static constexpr auto ask = target::router;
+struct health_service_by : endpoint<m::ServiceHealthQuery> {
   static constexpr auto shared = sharing::always;
   static constexpr bool is_row_array = true;
   static constexpr bool has_stream = true;
@@ -61,10 +49,7 @@ using health_service = health_service_by<m::ServiceSelection::NAME>;
 using health_connect = health_service_by<m::ServiceSelection::CONNECT>;
 using health_ingress = health_service_by<m::ServiceSelection::INGRESS>;
 
-struct health_services {
-  using message = m::AllHealthQuery;
-  using reply = m::ServiceHealth;
-  static constexpr auto ask = target::router;
+struct health_services : endpoint<m::AllHealthQuery> {
   static constexpr auto shared = sharing::always;
   static constexpr bool is_row_array = true;
   static constexpr bool has_stream = true;

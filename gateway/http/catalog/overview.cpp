@@ -87,14 +87,4 @@ api_response node_overview::render(m::NodesOverview& answer, const api_request& 
   return response;
 }
 
-result<m::CatalogOverviewQuery> catalog_overview::parse(api_request& http) {
-  return read_query<m::CatalogOverviewQuery>(http);
-}
-api_response catalog_overview::render(m::CatalogOverview& answer, const api_request& http) {
-  api_response response;
-  response.content_type = json_type;
-  m::json_writer(response.body, http.pretty).message(answer);
-  return response;
-}
-
 }  // namespace troupe::gateway

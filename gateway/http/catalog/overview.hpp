@@ -14,10 +14,7 @@ std::optional<api_response> what_mesh_page_lacks(const api_request& http);
 
 // With ?failing also how many instances of each fail; with ?changed only those rows that are others
 // than at ?index, as a header says then.
-struct services_overview {
-  using message = m::ServicesOverviewQuery;
-  using reply = m::ServicesOverview;
-  static constexpr auto ask = target::router;
+struct services_overview : endpoint<m::ServicesOverviewQuery> {
   static constexpr auto shared = sharing::always;
   static constexpr bool has_stream = true;
   static constexpr bool meta_on_failure = true;
@@ -25,10 +22,7 @@ struct services_overview {
   static api_response render(reply& answer, const api_request& http);
 };
 
-struct nodes_overview {
-  using message = m::NodesOverviewQuery;
-  using reply = m::NodesOverview;
-  static constexpr auto ask = target::router;
+struct nodes_overview : endpoint<m::NodesOverviewQuery> {
   static constexpr auto shared = sharing::always;
   static constexpr bool meta_on_failure = true;
   static m::result<message> parse(api_request& http);
@@ -36,10 +30,7 @@ struct nodes_overview {
 };
 
 // ?summary: without all that is on them.
-struct node_summaries {
-  using message = m::NodeSummariesQuery;
-  using reply = m::NodeSummaries;
-  static constexpr auto ask = target::router;
+struct node_summaries : endpoint<m::NodeSummariesQuery> {
   static constexpr auto shared = sharing::always;
   static constexpr bool has_stream = true;
   static constexpr bool meta_on_failure = true;
@@ -47,23 +38,15 @@ struct node_summaries {
   static api_response render(reply& answer, const api_request& http);
 };
 
-struct node_overview {
-  using message = m::NodesOverviewQuery;
-  using reply = m::NodesOverview;
-  static constexpr auto ask = target::router;
+struct node_overview : endpoint<m::NodesOverviewQuery> {
   static constexpr auto shared = sharing::always;
   static constexpr bool meta_on_failure = true;
   static m::result<message> parse(api_request& http);
   static api_response render(reply& answer, const api_request& http);
 };
 
-struct catalog_overview {
-  using message = m::CatalogOverviewQuery;
-  using reply = m::CatalogOverview;
-  static constexpr auto ask = target::router;
+struct catalog_overview : endpoint<m::CatalogOverviewQuery> {
   static constexpr auto shared = sharing::always;
-  static m::result<message> parse(api_request& http);
-  static api_response render(reply& answer, const api_request& http);
 };
 
 }  // namespace troupe::gateway

@@ -9,10 +9,7 @@
 
 namespace troupe::gateway {
 
-struct timeline_read {
-  using message = m::TimelineQuery;
-  using reply = m::Timeline;
-  static constexpr auto ask = target::router;
+struct timeline_read : endpoint<m::TimelineQuery> {
   static constexpr auto shared = sharing::always;
   static m::result<message> parse(api_request& http);
   static api_response render(reply& answer, const api_request& http);

@@ -68,10 +68,6 @@ result<m::RaftServersQuery> raft_configuration::parse(api_request& http) {
   return query;
 }
 
-api_response raft_configuration::render(m::RaftServerRows& answer, const api_request& http) {
-  return json_response(answer, http.pretty);
-}
-
 result<m::OperateRaft> raft_remove_peer::parse(api_request& http) {
   auto request = write_request<m::OperateRaft>(http);
   if (!request)
@@ -117,10 +113,6 @@ api_response raft_transfer_leader::render(m::Done&, const api_request& http) {
 
 // -- autopilot ---------------------------------------------------------------------
 
-result<m::AutopilotConfigurationQuery> autopilot_configuration::parse(api_request& http) {
-  return read_query<m::AutopilotConfigurationQuery>(http);
-}
-
 api_response autopilot_configuration::render(m::AutopilotConfigurations& answer,
                                              const api_request& http) {
   const bool is_there = !answer.configurations().empty();
@@ -152,15 +144,6 @@ result<m::Propose> autopilot_configure::parse(api_request& http) {
   return request;
 }
 
-api_response autopilot_configure::render(m::CommandResult& answer, const api_request&) {
-  if (!answer.error().empty())
-    return render_failure({errc::failed, answer.error()});
-  api_response response;
-  response.content_type = json_type;
-  response.body = answer.done() ? "true" : "false";
-  return response;
-}
-
 result<m::Propose> cluster_adopt::parse(api_request& http) {
   auto propose = write_request<m::Propose>(http);
   if (propose) {
@@ -168,10 +151,6 @@ result<m::Propose> cluster_adopt::parse(api_request& http) {
     propose->mutable_command()->mutable_cluster_adopt();
   }
   return propose;
-}
-
-result<m::AutopilotStateQuery> autopilot_health::parse(api_request& http) {
-  return write_request<m::AutopilotStateQuery>(http);
 }
 
 api_response autopilot_health::render(m::AutopilotState& answer, const api_request& http) {
@@ -189,10 +168,6 @@ api_response autopilot_health::render(m::AutopilotState& answer, const api_reque
   out.end_array();
   out.end_object();
   return response;
-}
-
-result<m::AutopilotStateQuery> autopilot_state::parse(api_request& http) {
-  return write_request<m::AutopilotStateQuery>(http);
 }
 
 api_response autopilot_state::render(m::AutopilotState& answer, const api_request& http) {

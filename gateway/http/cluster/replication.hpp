@@ -9,19 +9,13 @@
 namespace troupe::gateway {
 
 // GET /v1/operator/replication
-struct replication_status {
-  using message = m::ReplicationStatusQuery;
-  using reply = m::ReplicationStatus;
-  static constexpr auto ask = target::router;
+struct replication_status : endpoint<m::ReplicationStatusQuery> {
   static m::result<message> parse(api_request& http);
   static api_response render(reply& answer, const api_request& http);
 };
 
 // PUT /v1/operator/replication/source/<datacenter>?cluster-id=<ID>
-struct replication_accept_source {
-  using message = m::Propose;
-  using reply = m::CommandResult;
-  static constexpr auto ask = target::router;
+struct replication_accept_source : endpoint<m::Propose> {
   static m::result<message> parse(api_request& http);
   static api_response render(reply& answer, const api_request& http);
 };

@@ -7,18 +7,12 @@
 
 namespace troupe::gateway {
 
-struct status_leader {
-  using message = m::RaftStatusQuery;
-  using reply = m::RaftStatus;
-  static constexpr auto ask = target::router;
+struct status_leader : endpoint<m::RaftStatusQuery> {
   static m::result<message> parse(api_request& http);
   static api_response render(reply& answer, const api_request& http);
 };
 
-struct status_peers {
-  using message = m::RaftStatusQuery;
-  using reply = m::RaftStatus;
-  static constexpr auto ask = target::router;
+struct status_peers : endpoint<m::RaftStatusQuery> {
   static m::result<message> parse(api_request& http);
   static api_response render(reply& answer, const api_request& http);
 };

@@ -6,19 +6,9 @@
 
 namespace troupe::gateway {
 
-struct upgrade_status {
-  using message = m::UpgradeStatusQuery;
-  using reply = m::UpgradeStatus;
-  static constexpr auto ask = target::router;
-  static m::result<message> parse(api_request& http);
-  static api_response render(reply& status, const api_request& http);
-};
+struct upgrade_status : endpoint<m::UpgradeStatusQuery> {};
 
-struct upgrade_finalize {
-  using message = m::FinalizeUpgrade;
-  using reply = m::RaftServersChanged;
-  static constexpr auto ask = target::router;
-  static m::result<message> parse(api_request& http);
+struct upgrade_finalize : endpoint<m::FinalizeUpgrade> {
   static api_response render(reply& done, const api_request& http);
 };
 

@@ -148,10 +148,6 @@ api_response config_entry_list::render(m::ConfigEntries& answer, const api_reque
   return response;
 }
 
-result<m::ExportedServicesQuery> exported_services::parse(api_request& http) {
-  return read_query<m::ExportedServicesQuery>(http);
-}
-
 api_response exported_services::render(m::ResolvedExports& answer, const api_request& http) {
   return list_response(answer.meta(), answer.services(), http, entry_style);
 }

@@ -12,50 +12,31 @@ namespace troupe::gateway {
 // Whether the path names one, and not all of a kind.
 bool names_one_entry(const api_request& http);
 
-struct config_entry_set {
-  using message = m::Propose;
-  using reply = m::CommandResult;
-  static constexpr auto ask = target::router;
+struct config_entry_set : endpoint<m::Propose> {
   static m::result<message> parse(api_request& http);
   static api_response render(reply& answer, const api_request& http);
 };
 
-struct config_entry_delete {
-  using message = m::Propose;
-  using reply = m::CommandResult;
-  static constexpr auto ask = target::router;
+struct config_entry_delete : endpoint<m::Propose> {
   static m::result<message> parse(api_request& http);
   static api_response render(reply& answer, const api_request& http);
 };
 
-struct config_entry_read {
-  using message = m::ConfigEntriesQuery;
-  using reply = m::ConfigEntries;
-  static constexpr auto ask = target::router;
+struct config_entry_read : endpoint<m::ConfigEntriesQuery> {
   static m::result<message> parse(api_request& http);
   static api_response render(reply& answer, const api_request& http);
 };
 
-struct config_entry_list {
-  using message = m::ConfigEntriesQuery;
-  using reply = m::ConfigEntries;
-  static constexpr auto ask = target::router;
+struct config_entry_list : endpoint<m::ConfigEntriesQuery> {
   static m::result<message> parse(api_request& http);
   static api_response render(reply& answer, const api_request& http);
 };
 
-struct exported_services {
-  using message = m::ExportedServicesQuery;
-  using reply = m::ResolvedExports;
-  static constexpr auto ask = target::router;
-  static m::result<message> parse(api_request& http);
+struct exported_services : endpoint<m::ExportedServicesQuery> {
   static api_response render(reply& answer, const api_request& http);
 };
 
-struct discovery_chain {
-  using message = m::DiscoveryChainQuery;
-  using reply = m::DiscoveryChains;
-  static constexpr auto ask = target::router;
+struct discovery_chain : endpoint<m::DiscoveryChainQuery> {
   static constexpr auto cached = cache_use::when_asked;
   static m::result<message> parse(api_request& http);
   static api_response render(reply& answer, const api_request& http);

@@ -7,19 +7,13 @@
 namespace troupe::gateway {
 
 // /v1/catalog/gateway-services/
-struct gateway_services {
-  using message = m::GatewayServicesQuery;
-  using reply = m::GatewayServices;
-  static constexpr auto ask = target::router;
+struct gateway_services : endpoint<m::GatewayServicesQuery> {
   static m::result<message> parse(api_request& http);
   static api_response render(reply& answer, const api_request& http);
 };
 
 // /v1/internal/ui/gateway-services-nodes/
-struct gateway_service_summaries {
-  using message = m::GatewayServicesQuery;
-  using reply = m::GatewayServices;
-  static constexpr auto ask = target::router;
+struct gateway_service_summaries : endpoint<m::GatewayServicesQuery> {
   static m::result<message> parse(api_request& http);
   static api_response render(reply& answer, const api_request& http);
 };

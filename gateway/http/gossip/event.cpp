@@ -33,10 +33,6 @@ result<m::FireEvent> event_fire::parse(api_request& http) {
   return fire;
 }
 
-api_response event_fire::render(m::AgentEvent& answer, const api_request& http) {
-  return json_response(answer, http.pretty);
-}
-
 result<m::EventsQuery> event_list::parse(api_request& http) {
   auto query = read_query<m::EventsQuery>(http);
   if (query)

@@ -6,19 +6,12 @@
 
 namespace troupe::gateway {
 
-struct event_fire {
-  using message = m::FireEvent;
-  using reply = m::AgentEvent;
-  static constexpr auto ask = target::events;
+struct event_fire : endpoint<m::FireEvent, m::AgentEvent, target::events> {
   static m::result<message> parse(api_request& http);
-  static api_response render(reply& answer, const api_request& http);
 };
 
 // [?name=]; blocks while the newest event is the one that ?index= names.
-struct event_list {
-  using message = m::EventsQuery;
-  using reply = m::AgentEvents;
-  static constexpr auto ask = target::events;
+struct event_list : endpoint<m::EventsQuery, m::AgentEvents, target::events> {
   static m::result<message> parse(api_request& http);
   static api_response render(reply& answer, const api_request& http);
 };

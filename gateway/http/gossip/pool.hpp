@@ -8,37 +8,25 @@
 
 namespace troupe::gateway {
 
-struct agent_join {
-  using message = m::JoinPool;
-  using reply = m::PoolJoined;
-  static constexpr auto ask = target::pools;
+struct agent_join : endpoint<m::JoinPool, m::PoolJoined, target::pools> {
   static m::result<message> parse(api_request& http);
   static api_response render(reply& answer, const api_request& http);
 };
 
-struct agent_force_leave {
-  using message = m::ForceLeave;
-  using reply = m::Done;
-  static constexpr auto ask = target::pools;
+struct agent_force_leave : endpoint<m::ForceLeave, m::Done, target::pools> {
   static m::result<message> parse(api_request& http);
   static api_response render(reply& answer, const api_request& http);
 };
 
 // [{"WAN":true,...}, ...]; 500 if the operation failed in one of the pools.
-struct keyring_list {
-  using message = m::OperateKeyrings;
-  using reply = m::Keyrings;
-  static constexpr auto ask = target::router;
+struct keyring_list : endpoint<m::OperateKeyrings> {
   static m::result<message> parse(api_request& http);
   static api_response render(reply& answer, const api_request& http);
 };
 
 // The key is in the body.
 template <m::KeyringRequest::Operation operation>
-struct keyring_change {
-  using message = m::OperateKeyrings;
-  using reply = m::Keyrings;
-  static constexpr auto ask = target::router;
+struct keyring_change : endpoint<m::OperateKeyrings> {
   static m::result<message> parse(api_request& http);
   static api_response render(reply& answer, const api_request& http);
 };

@@ -80,10 +80,6 @@ result<void> read_intention_body(const api_request& http, m::IntentionWrite& wri
 
 }  // namespace
 
-result<m::IntentionsQuery> intention_list::parse(api_request& http) {
-  return read_query<message>(http);
-}
-
 api_response intention_list::render(reply& answer, const api_request& http) {
   return list_response(answer.meta(), answer.intentions(), http, intention_style);
 }

@@ -7,11 +7,7 @@
 
 namespace troupe::gateway {
 
-struct intention_list {
-  using message = m::IntentionsQuery;
-  using reply = m::Intentions;
-  static constexpr auto ask = target::router;
-  static m::result<message> parse(api_request& http);
+struct intention_list : endpoint<m::IntentionsQuery> {
   static api_response render(reply& answer, const api_request& http);
 };
 
@@ -24,10 +20,7 @@ struct intention_by_name : intention_by_id {
   static m::result<message> parse(api_request& http);
 };
 
-struct intention_match {
-  using message = m::IntentionMatchQuery;
-  using reply = m::IntentionMatches;
-  static constexpr auto ask = target::router;
+struct intention_match : endpoint<m::IntentionMatchQuery> {
   static constexpr auto cached = cache_use::when_asked;
   static m::result<message> parse(api_request& http);
   static api_response render(reply& answer, const api_request& http);
@@ -42,19 +35,13 @@ struct intention_check {
 };
 
 // The legacy API: POST creates, PUT and DELETE name an ID.
-struct intention_write_by_id {
-  using message = m::Propose;
-  using reply = m::CommandResult;
-  static constexpr auto ask = target::router;
+struct intention_write_by_id : endpoint<m::Propose> {
   static m::result<message> parse(api_request& http);
   static api_response render(reply& answer, const api_request& http);
 };
 
 // PUT and DELETE of /exact.
-struct intention_write_by_name {
-  using message = m::Propose;
-  using reply = m::CommandResult;
-  static constexpr auto ask = target::router;
+struct intention_write_by_name : endpoint<m::Propose> {
   static m::result<message> parse(api_request& http);
   static api_response render(reply& answer, const api_request& http);
 };

@@ -5,10 +5,7 @@
 
 namespace troupe::gateway {
 
-struct observed_list {
-  using message = m::ObservedPairsQuery;
-  using reply = m::ObservedPairs;
-  static constexpr auto ask = target::router;
+struct observed_list : endpoint<m::ObservedPairsQuery> {
   static m::result<message> parse(api_request& http);
   static api_response render(reply& answer, const api_request& http);
 };

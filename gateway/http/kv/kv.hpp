@@ -9,20 +9,14 @@
 namespace troupe::gateway {
 
 // GET; [?raw]
-struct kv_read {
-  using message = m::KvGet;
-  using reply = m::KvEntries;
-  static constexpr auto ask = target::router;
+struct kv_read : endpoint<m::KvGet> {
   static constexpr auto shared = sharing::when_worth_it;
   static m::result<message> parse(api_request& http);
   static api_response render(reply& answer, const api_request& http);
 };
 
 // GET ?recurse [&limit=] [&after=]
-struct kv_list {
-  using message = m::KvList;
-  using reply = m::KvEntries;
-  static constexpr auto ask = target::router;
+struct kv_list : endpoint<m::KvList> {
   static constexpr auto shared = sharing::when_worth_it;
   static constexpr bool is_row_array = true;
   static m::result<message> parse(api_request& http);
@@ -30,20 +24,14 @@ struct kv_list {
 };
 
 // GET ?keys [&separator=] [&limit=] [&after=], or [&session=] that has locked them
-struct kv_keys {
-  using message = m::KvKeys;
-  using reply = m::KvKeyNames;
-  static constexpr auto ask = target::router;
+struct kv_keys : endpoint<m::KvKeys> {
   static constexpr auto shared = sharing::when_worth_it;
   static m::result<message> parse(api_request& http);
   static api_response render(reply& answer, const api_request& http);
 };
 
 // What ?stream=changes asks of the agent itself, as Server-Sent Events: GET [?recurse].
-struct kv_news {
-  using message = m::KvNewsQuery;
-  using reply = m::KvNews;
-  static constexpr auto ask = target::router;
+struct kv_news : endpoint<m::KvNewsQuery> {
   static m::result<message> parse(api_request& http);
   static api_response render(reply& answer, const api_request& http);
 };
@@ -51,19 +39,13 @@ struct kv_news {
 bool has_kv_news(const api_request& http);
 
 // PUT [?flags=] [?ttl=] [?cas= | acquire= | release=]
-struct kv_write {
-  using message = m::Propose;
-  using reply = m::CommandResult;
-  static constexpr auto ask = target::router;
+struct kv_write : endpoint<m::Propose> {
   static m::result<message> parse(api_request& http);
   static api_response render(reply& answer, const api_request& http);
 };
 
 // DELETE [?recurse | cas=]
-struct kv_delete {
-  using message = m::Propose;
-  using reply = m::CommandResult;
-  static constexpr auto ask = target::router;
+struct kv_delete : endpoint<m::Propose> {
   static m::result<message> parse(api_request& http);
   static api_response render(reply& answer, const api_request& http);
 };

@@ -7,8 +7,8 @@
 #include <fmt/format.h>
 
 #include "gateway/http/kv/kv_key.hpp"
-#include "gateway/http/kv/strict_request.hpp"
 #include "gateway/http/page.hpp"
+#include "gateway/http/write_endpoint.hpp"
 #include "messages/command.pb.h"
 #include "messages/go_compat/go_duration.hpp"
 #include "messages/go_compat/go_quote.hpp"
@@ -75,10 +75,6 @@ m::result<void> check_wanted_entry(const m::KvWantedEntry& entry, const api_requ
 
 m::result<m::KvApply> parse_kv_apply(const api_request& http) {
   const bool is_rollback = http.path.ends_with("/rollback");
-  if (auto known = is_rollback ? refuse_other_parameters(http, {"key", "prefix", "to", "dry-run"})
-                               : refuse_other_parameters(http, {"key", "prefix", "dry-run"});
-      !known)
-    return known.error();
   m::KvApply change;
   if (!is_rollback || !http.body.empty()) {
     if (auto decoded = decode_body(http, change); !decoded)
@@ -102,16 +98,6 @@ m::result<m::KvApply> parse_kv_apply(const api_request& http) {
       return valid.error();
   }
   return change;
-}
-
-m::result<void> check_tracking_request(const api_request& http, m::KvTrackingWrite::Verb verb) {
-  if (!http.body.empty())
-    return bad_history_request("This request takes query parameters, and no body");
-  if (verb == m::KvTrackingWrite::TRACK)
-    return refuse_other_parameters(http, {"prefix", "max-age", "max-bytes"});
-  if (verb == m::KvTrackingWrite::PURGE)
-    return refuse_other_parameters(http, {"prefix", "before"});
-  return refuse_other_parameters(http, {"prefix"});
 }
 
 }  // namespace
@@ -169,8 +155,8 @@ api_response kv_values_read::render(m::KvValues& found, const api_request& http)
 }
 
 m::result<m::Propose> parse_kv_tracking(const api_request& http, m::KvTrackingWrite::Verb verb) {
-  if (auto known = check_tracking_request(http, verb); !known)
-    return known.error();
+  if (!http.body.empty())
+    return bad_history_request("This request takes query parameters, and no body");
   if (!http.has("prefix"))
     return bad_history_request("Missing ?prefix");
   if (!m::is_utf8(http.value("prefix")))

@@ -3,7 +3,6 @@
 #include <string>
 #include <utility>
 
-#include "gateway/http/kv/strict_request.hpp"
 #include "messages/command.pb.h"
 #include "messages/text/byte_size.hpp"
 #include "messages/text/utf8.hpp"
@@ -16,12 +15,9 @@ m::failure bad_quota_request(std::string why) {
   return {m::errc::bad_request, std::move(why)};
 }
 
-m::result<m::Propose> parse_quota_write(const api_request& http,
-                                        std::initializer_list<std::string_view> parameters) {
+m::result<m::Propose> parse_quota_write(const api_request& http) {
   if (!http.body.empty())
     return bad_quota_request("This request takes query parameters, and no body");
-  if (auto known = refuse_other_parameters(http, parameters); !known)
-    return known.error();
   if (!http.has("prefix"))
     return bad_quota_request("Missing ?prefix");
   if (!m::is_utf8(http.value("prefix")))
@@ -39,7 +35,7 @@ api_response kv_quotas_read::render(m::KvQuotas& found, const api_request& http)
 }
 
 m::result<m::Propose> kv_quota_write::parse(api_request& http) {
-  auto propose = parse_quota_write(http, {"prefix", "max-bytes", "max-keys"});
+  auto propose = parse_quota_write(http);
   if (!propose)
     return propose;
   if (!http.has("max-bytes") && !http.has("max-keys"))
@@ -60,14 +56,8 @@ m::result<m::Propose> kv_quota_write::parse(api_request& http) {
   return propose;
 }
 
-api_response kv_quota_write::render(m::CommandResult& outcome, const api_request& /*http*/) {
-  if (!outcome.error().empty())
-    return refusal_response(outcome);
-  return json_text_response(outcome.done() ? "true" : "false");
-}
-
 m::result<m::Propose> kv_quota_delete::parse(api_request& http) {
-  auto propose = parse_quota_write(http, {"prefix"});
+  auto propose = parse_quota_write(http);
   if (propose)
     propose->mutable_command()->mutable_kv_quota()->set_is_removal(true);
   return propose;

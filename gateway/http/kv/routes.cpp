@@ -41,22 +41,114 @@ constexpr audited_fields kv_apply_objects[] = {{"KvWantedEntry", "key", "key", "
 constexpr route_traits kv_apply_route{body_kind::stored, admit_as::method, kv_apply_objects};
 
 // clang-format off
-constexpr route all_kv_routes[] = {
-    {"/v1/kv/", {{{GET, &read_kv}, put<kv_write>, del<kv_delete>}}, kv_value_route},
-    {"/v1/kv-apply", {{{PUT, &change_kv}}}, kv_apply_route},
-    {"/v1/kv-history/rollback", {{{PUT, &change_kv}}}, plain_route},
-    {"/v1/kv-history/tracked", {{get<kv_trackings_read>, put<kv_track>, del<kv_untrack>}}, plain_route},
-    {"/v1/kv-history/changes", {{get<kv_changes_read>, del<kv_purge>}}, plain_route},
-    {"/v1/kv-history/diff", {{get<kv_diff_read>}}},
-    {"/v1/kv-history/values", {{get<kv_values_read>}}},
-    {"/v1/kv-quota", {{get<kv_quotas_read>, put<kv_quota_write>, del<kv_quota_delete>}}, plain_route},
+constexpr operation kv_operations[] = {
+    {section::kv, GET, "/v1/kv/{key}", read_kv,
+     {.summary = "Read a key, or list keys",
+      .acl = "key:read; lists are filtered by it, and need key:list with acl.enable_key_list_policy",
+      .query = "@blocking @paged recurse keys raw separator session stream url-encoded exact-name",
+      .response = "KvEntry[]|string[] text/plain", .returns = "Entries; names with ?keys; the value with ?raw.",
+      .statuses = {{{404, "No such key."}}}}},
+    {section::kv, PUT, "/v1/kv/{key}", serve<kv_write>, kv_value_route,
+     {.summary = "Write a key, or acquire or release its lock", .acl = "key:write",
+      .query = "dc flags cas acquire release ttl exact-name", .optional_body = "application/octet-stream",
+      .response = "boolean", .returns = "false if ?cas, ?acquire or ?release failed."}},
+    {section::kv, DELETE, "/v1/kv/{key}", serve<kv_delete>, kv_value_route,
+     {.summary = "Delete a key or a prefix", .acl = "key:write, with ?recurse on every key under the prefix",
+      .query = "dc recurse cas exact-name", .response = "boolean", .returns = "false if ?cas failed."}},
+    {section::kv, PUT, "/v1/kv-apply", change_kv, kv_apply_route,
+     {.summary = "Change many keys atomically",
+      .description = "Writes the entries that differ, and with Prune deletes the other keys under the prefix. Keys "
+                     "are whole names. With the Digest of a dry run, it fails unless it would do the same.",
+      .acl = "key:write on each entry, with Prune on every key under the prefix",
+      .query = "dc key/history prefix/history dry-run", .refuses_other_parameters = true, .body = "KvApply",
+      .response = "KvPlan",
+      .statuses = {{{409, "Nothing was written. X-Troupe-Error-Reason is concurrent_change, key_locked, "
+                          "would_empty_prefix or upgrade_not_finalized."}}}}},
+    {section::kv, PUT, "/v1/kv-history/rollback", change_kv, plain_route,
+     {.summary = "Restore a key or prefix as it was at an index",
+      .description = "One new, atomic change. The body may have Message, Force and Digest.",
+      .acl = "key:write on the key, or on every key under the prefix",
+      .query = "dc key/history prefix/history to/rollback! dry-run", .refuses_other_parameters = true,
+      .optional_body = "KvApply", .response = "KvPlan",
+      .statuses = {{{409, "Nothing was written. X-Troupe-Error-Reason is not_tracked, history_gone, or as for PUT "
+                          "/v1/kv-apply."}}}}},
+    {section::kv, GET, "/v1/kv-history/tracked", serve<kv_trackings_read>,
+     {.summary = "List the prefixes that have a history", .acl = "filtered by key:read on the prefix",
+      .query = "@blocking", .response = "KvTracking[]"}},
+    {section::kv, PUT, "/v1/kv-history/tracked", serve<kv_track>, plain_route,
+     {.summary = "Keep the history of a prefix, or change its limits",
+      .acl = "operator:write, and key:write on every key under the prefix",
+      .query = "dc prefix/tracked! max-age max-bytes", .refuses_other_parameters = true, .response = "boolean"}},
+    {section::kv, DELETE, "/v1/kv-history/tracked", serve<kv_untrack>, plain_route,
+     {.summary = "Delete the history of a prefix, and keep no more",
+      .acl = "operator:write, and key:write on every key under the prefix", .query = "dc prefix/tracked!",
+      .refuses_other_parameters = true, .response = "boolean"}},
+    {section::kv, GET, "/v1/kv-history/changes", serve<kv_changes_read>,
+     {.summary = "List the changes of a key or prefix, the newest first",
+      .description = "A page has 100 changes by default, and at most 1,000. Keys lists the first 100 of KeyCount.",
+      .acl = "key:read on the key or prefix, or key:list on a prefix with acl.enable_key_list_policy; filtered by "
+             "key:read", .query = "@blocking @paged key/history prefix/history", .response = "KvHistory",
+      .statuses = {{{409, "X-Troupe-Error-Reason is not_tracked or history_gone."}}}}},
+    {section::kv, DELETE, "/v1/kv-history/changes", serve<kv_purge>, plain_route,
+     {.summary = "Purge the history of a prefix", .acl = "operator:write, and key:write on every key under the prefix",
+      .query = "dc prefix/tracked! before", .refuses_other_parameters = true, .response = "boolean"}},
+    {section::kv, GET, "/v1/kv-history/diff", serve<kv_diff_read>,
+     {.summary = "Compare a key or prefix at two indexes",
+      .acl = "key:read on the key or prefix, or key:list on a prefix with acl.enable_key_list_policy; filtered by "
+             "key:read", .query = "@blocking key/history prefix/history from! to/diff", .response = "KvDifference[]",
+      .statuses = {{{409, "X-Troupe-Error-Reason is not_tracked or history_gone."}}}}},
+    {section::kv, GET, "/v1/kv-history/values", serve<kv_values_read>,
+     {.summary = "Read a key or prefix as it was at an index",
+      .acl = "key:read on the key or prefix, or key:list on a prefix with acl.enable_key_list_policy; filtered by "
+             "key:read", .query = "@blocking key/history prefix/history at!", .response = "KvPastEntry[]",
+      .statuses = {{{409, "X-Troupe-Error-Reason is not_tracked or history_gone."}}}}},
+    {section::kv, GET, "/v1/kv-quota", serve<kv_quotas_read>,
+     {.summary = "List the quotas of prefixes, with their usage",
+      .acl = "filtered by operator:read, or key:read on the prefix", .query = "@blocking", .response = "KvQuota[]"}},
+    {section::kv, PUT, "/v1/kv-quota", serve<kv_quota_write>, plain_route,
+     {.summary = "Set the quota of a prefix", .description = "A limit that is omitted stays as it is.",
+      .acl = "operator:write", .query = "dc prefix/tracked! max-bytes/quota max-keys", .refuses_other_parameters = true,
+      .response = "boolean"}},
+    {section::kv, DELETE, "/v1/kv-quota", serve<kv_quota_delete>, plain_route,
+     {.summary = "Delete the quota of a prefix", .description = "Returns false if it had none.",
+      .acl = "operator:write", .query = "dc prefix/tracked!", .refuses_other_parameters = true, .response = "boolean"}},
+};
+
+constexpr api_definition kv_definitions[] = {
+    define_parameter("acquire", "string", "ID of a session that acquires the key's lock."),
+    define_parameter("at", "integer", "The index whose state to read."),
+    define_parameter("before", "integer", "Keep the state at this index, and later changes. Default: keep nothing."),
+    define_parameter("dry-run", "flag", "Return the differences, and write nothing."),
+    define_parameter("exact-name", "string", "The name, taken literally. The path has %7F in its place."),
+    define_parameter("flags", "integer", "Unsigned 64-bit number to store with the key."),
+    define_parameter("from", "integer", "The index to compare from."),
+    define_parameter("key/history", "string", "One key. Give this or ?prefix."),
+    define_parameter("keys", "flag", "List the key names under the prefix."),
+    define_parameter("max-age", "string", "Drop changes that are older than this duration. At first 2160h."),
+    define_parameter("max-bytes", "integer", "Drop the oldest changes beyond this size. At first 16777216."),
+    define_parameter("max-bytes/quota", "string",
+        "The most bytes of keys and values, such as 1048576 or 10MiB. 0 is no limit."),
+    define_parameter("max-keys", "integer", "The most keys. 0 is no limit."),
+    define_parameter("prefix/history", "string", "Every key that starts with this. Give this or ?key."),
+    define_parameter("prefix/tracked", "string", "A folder with its final slash, or empty for all keys."),
+    define_parameter("raw", "flag", "Return only the value."),
+    define_parameter("recurse", "flag", "Treat the key as a prefix."),
+    define_parameter("release", "string", "ID of the session that releases the key's lock."),
+    define_parameter("separator", "string", "With ?keys, list names only up to this separator."),
+    define_parameter("session", "string", "With ?keys, only keys locked by this session."),
+    define_parameter("to/diff", "integer", "The index to compare with. Default: the current one."),
+    define_parameter("to/rollback", "integer", "The index whose state to restore."),
+    define_parameter("ttl", "string", "Delete the key after this duration."),
+    define_parameter("url-encoded", "flag",
+        "With ?keys, percent-encode the names, which keeps bytes that are not UTF-8."),
+    define_field("KvEntry", "Flags", "Unsigned: values from 2^63 do not fit an int64."),
 };
 // clang-format on
 
 }  // namespace
 
 route_table kv_routes() {
-  return all_kv_routes;
+  return {kv_operations, kv_definitions};
 }
 
 }  // namespace troupe::gateway::routing

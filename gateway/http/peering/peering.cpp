@@ -30,9 +30,6 @@ m::result<Request> peering_body(const api_request& http, std::string_view doing)
 m::result<m::PeeringTokenRequest> peering_token::parse(api_request& http) {
   return peering_body<message>(http, "generating a new peering token.");
 }
-api_response peering_token::render(reply& answer, const api_request& http) {
-  return json_response(answer, http.pretty);
-}
 
 m::result<m::PeeringEstablishRequest> peering_establish::parse(api_request& http) {
   auto request = peering_body<message>(http, "establishing a peering.");
@@ -40,9 +37,6 @@ m::result<m::PeeringEstablishRequest> peering_establish::parse(api_request& http
     return m::failure{m::errc::bad_request,
                       "PeeringToken is required in the payload when establishing a peering."};
   return request;
-}
-api_response peering_establish::render(reply& answer, const api_request& http) {
-  return json_response(answer, http.pretty);
 }
 
 m::result<m::PeeringsQuery> peering_read::parse(api_request& http) {
@@ -68,9 +62,6 @@ api_response peering_delete::render(reply& /*answer*/, const api_request& /*http
   return empty_response();
 }
 
-m::result<m::PeeringsQuery> peering_list::parse(api_request& http) {
-  return read_query<message>(http);
-}
 api_response peering_list::render(reply& answer, const api_request& http) {
   return list_response(answer.meta(), answer.peerings(), http, peering_meta);
 }

@@ -150,10 +150,6 @@ api_response query_delete::render(m::CommandResult& answer, const api_request& /
 
 // -- reads ------------------------------------------------------------------
 
-result<m::PreparedQueriesQuery> query_list::parse(api_request& http) {
-  return read_query<m::PreparedQueriesQuery>(http);
-}
-
 api_response query_list::render(m::PreparedQueries& answer, const api_request& http) {
   return list_response(answer.meta(), answer.queries(), http);
 }

@@ -9,38 +9,25 @@
 namespace troupe::gateway {
 
 // POST /v1/query
-struct query_create {
-  using message = m::Propose;
-  using reply = m::CommandResult;
-  static constexpr auto ask = target::router;
+struct query_create : endpoint<m::Propose> {
   static m::result<message> parse(api_request& http);
   static api_response render(reply& answer, const api_request& http);
 };
 
 // PUT /v1/query/<id>
-struct query_update {
-  using message = m::Propose;
-  using reply = m::CommandResult;
-  static constexpr auto ask = target::router;
+struct query_update : endpoint<m::Propose> {
   static m::result<message> parse(api_request& http);
   static api_response render(reply& answer, const api_request& http);
 };
 
 // DELETE /v1/query/<id>
-struct query_delete {
-  using message = m::Propose;
-  using reply = m::CommandResult;
-  static constexpr auto ask = target::router;
+struct query_delete : endpoint<m::Propose> {
   static m::result<message> parse(api_request& http);
   static api_response render(reply& answer, const api_request& http);
 };
 
 // GET /v1/query
-struct query_list {
-  using message = m::PreparedQueriesQuery;
-  using reply = m::PreparedQueries;
-  static constexpr auto ask = target::router;
-  static m::result<message> parse(api_request& http);
+struct query_list : endpoint<m::PreparedQueriesQuery> {
   static api_response render(reply& answer, const api_request& http);
 };
 

@@ -35,11 +35,7 @@ m::result<void> check_posted_proxy(const m::NodeService& record) {
 
 // Of the local proxy that the path names, or of the service record in the body.
 template <bool is_posted>
-struct proxy_config_endpoint {
-  using message = m::ProxyConfigQuery;
-  using reply = m::ProxyConfigs;
-  static constexpr auto ask = target::proxies;
-
+struct proxy_config_endpoint : endpoint<m::ProxyConfigQuery, m::ProxyConfigs, target::proxies> {
   static m::result<message> parse(api_request& http) {
     const auto options = parse_read_options(http);
     if (!options)
@@ -73,11 +69,7 @@ struct proxy_config_endpoint {
   }
 };
 
-struct xds_status_endpoint {
-  using message = m::XdsStatusQuery;
-  using reply = m::XdsStatus;
-  static constexpr auto ask = target::xds;
-
+struct xds_status_endpoint : endpoint<m::XdsStatusQuery, m::XdsStatus, target::xds> {
   static m::result<message> parse(api_request& http) {
     message query;
     *query.mutable_context() = caller_of(http);
@@ -104,18 +96,47 @@ constexpr route_traits stored_proxy_config_route{body_kind::stored, admit_as::me
                                                  proxy_config_objects};
 
 // clang-format off
-constexpr route all_proxy_config_routes[] = {
-    {"/v1/agent/connect/proxy", {{post<posted_proxy_config>}}, stored_proxy_config_route},
-    {"/v1/agent/connect/proxy/", {{get<local_proxy_config>}}},
-    {"/v1/agent/connect/xds", {{get<xds_status_endpoint>}}},
-    {"/v1/internal/ui/proxy-diagnosis/", {{{GET, &serve_proxy_diagnosis}}}},
+constexpr operation proxy_config_operations[] = {
+    {section::service_mesh, POST, "/v1/agent/connect/proxy", serve<posted_proxy_config>, stored_proxy_config_route,
+     {.summary = "Compute the configuration of an unregistered proxy",
+      .acl = "service:write on the proxy's destination", .query = "patch running version wait", .body = "NodeService",
+      .response = "ProxyConfig"}},
+    {section::service_mesh, GET, "/v1/agent/connect/proxy/{id}", serve<local_proxy_config>,
+     {.summary = "Read a local proxy's configuration, with its private key",
+      .acl = "service:write on the proxy's destination", .query = "inspect patch running transparent version wait",
+      .response = "ProxyConfig"}},
+    {section::service_mesh, GET, "/v1/agent/connect/xds", serve<xds_status_endpoint>,
+     {.summary = "List this agent's xDS streams", .acl = "Filtered by service:read", .query = "proxy",
+      .response = "XdsStreamStatus[]"}},
+    {section::internal, GET, "/v1/internal/ui/proxy-diagnosis/{id}", serve_proxy_diagnosis,
+     {.summary = "Run the checks of `troubleshoot proxy`",
+      .description = "Result is ok, note, FAILED or NOT RUN. The agent opens no test connections. For a sidecar on "
+                     "another node it checks only upstreams and peerings. Checks that remain after 20 s or 16 MiB of "
+                     "reads are not run.", .acl = "service:write on the proxy's destination", .query = "dc node/proxy",
+      .response = "ProxyFinding[]"}},
+};
+
+constexpr api_definition proxy_config_definitions[] = {
+    define_parameter("inspect", "string",
+        "true: return what the running proxy was sent, without private keys. Inspected says whether that was "
+        "possible."),
+    define_parameter("node/proxy", "string", "The proxy's node. Default: this agent's."),
+    define_parameter("patch", "string",
+        "true: if only endpoints have changed since ?version, the response may have a Patch in place of the "
+        "configuration."),
+    define_parameter("proxy", "string", "Only the streams of the proxy with this service ID."),
+    define_parameter("running", "string",
+        "true: the proxy keeps what is marked Unknown, so the response waits for no upstream."),
+    define_parameter("transparent", "string", "false: the caller is a built-in proxy that runs without -transparent."),
+    define_parameter("version", "string", "Block until the configuration's Version differs from this one."),
+    define_schema("ProxyFinding", "Section:string Result:string Text:string Remedy:string"),
 };
 // clang-format on
 
 }  // namespace
 
 route_table proxy_config_routes() {
-  return all_proxy_config_routes;
+  return {proxy_config_operations, proxy_config_definitions};
 }
 
 }  // namespace troupe::gateway::routing

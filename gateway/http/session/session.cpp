@@ -149,10 +149,6 @@ api_response session_node::render(m::Sessions& answer, const api_request& http) 
   return sessions_response(answer, http);
 }
 
-result<m::SessionList> session_list::parse(api_request& http) {
-  return read_query<m::SessionList>(http);
-}
-
 api_response session_list::render(m::Sessions& answer, const api_request& http) {
   return sessions_response(answer, http);
 }

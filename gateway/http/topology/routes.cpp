@@ -33,20 +33,46 @@ constexpr route_traits traffic_route{body_kind::stored, admit_as::read, traffic_
 constexpr route_traits intention_impact_route{body_kind::config_entry, admit_as::read, url_only};
 
 // clang-format off
-constexpr route all_topology_routes[] = {
-    {"/v1/internal/ui/topology", {{{GET, &serve_topology<mesh_topology>}}}},
-    {"/v1/internal/ui/service-topology/", {{{GET, &serve_topology<service_topology>}}}},
-    {"/v1/internal/ui/traffic", {{get<mesh_traffic>, put<traffic_report>}}, traffic_route},
-    {"/v1/internal/ui/intention-impact", {{{POST, &serve_topology<intention_impact>}}}, intention_impact_route},
-    {"/v1/internal/ui/metrics-proxy/", {{{GET, &serve_metrics_proxy}}}},
-    {"/v1/internal/ui/datacenter", {{get<datacenter_status>}}},
+constexpr operation topology_operations[] = {
+    {section::internal, GET, "/v1/internal/ui/topology", serve_topology<mesh_topology>,
+     {.summary = "Read the graph of the service mesh",
+      .description = "An edge for each declared upstream, gateway service, intention and observed pair. From and To "
+                     "are positions in Services.", .acl = "filtered by node:read, service:read and intention:read",
+      .query = "@blocking", .response = "Topology"}},
+    {section::internal, GET, "/v1/internal/ui/service-topology/{service}", serve_topology<service_topology>,
+     {.summary = "List a service's upstreams and downstreams",
+      .acl = "service:read on the service; filtered by node:read and service:read", .query = "@blocking kind/topology!",
+      .response = "ServiceTopology"}},
+    {section::internal, GET, "/v1/internal/ui/traffic", serve<mesh_traffic>,
+     {.summary = "Read the recent traffic that built-in proxies reported",
+      .acl = "filtered by intention:read on the destination", .query = "dc", .response = "Traffic"}},
+    {section::internal, PUT, "/v1/internal/ui/traffic", serve<traffic_report>, traffic_route,
+     {.summary = "Report 10 seconds of a proxy's traffic", .acl = "service:write", .query = "dc",
+      .body = "TrafficReport", .response = "boolean"}},
+    {section::internal, POST, "/v1/internal/ui/intention-impact", serve_topology<intention_impact>, intention_impact_route,
+     {.summary = "List the observed traffic that a service-intentions entry would cut",
+      .description = "It writes nothing.", .acl = "filtered by intention:read on the destination", .query = "dc merge",
+      .body = "ServiceIntentions", .response = "IntentionImpact"}},
+    {section::internal, GET, "/v1/internal/ui/metrics-proxy/{path}", serve_metrics_proxy,
+     {.summary = "Query the metrics server of ui_config.metrics_proxy",
+      .description = "All query parameters but token are forwarded.", .acl = "node:read and service:read on all names",
+      .response = "object"}},
+    {section::internal, GET, "/v1/internal/ui/datacenter", serve<datacenter_status>,
+     {.summary = "Report each server's state, certificate expiry and last snapshot",
+      .description = "It needs no leader.", .acl = "operator:read", .query = "dc", .response = "DatacenterStatus"}},
+};
+
+constexpr api_definition topology_definitions[] = {
+    define_parameter("kind/topology", "string", "Empty for a service, or ingress-gateway."),
+    define_parameter("merge", "flag",
+        "Change only the sources in the body. One without Action or Permissions is deleted."),
 };
 // clang-format on
 
 }  // namespace
 
 route_table topology_routes() {
-  return all_topology_routes;
+  return {topology_operations, topology_definitions};
 }
 
 }  // namespace troupe::gateway::routing

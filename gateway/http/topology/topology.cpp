@@ -105,11 +105,6 @@ api_response intention_impact::render(reply& answer, const api_request& http) {
   return object_response(answer, http);
 }
 
-// Any server responds, so ?stale changes nothing.
-m::result<m::DatacenterStatusQuery> datacenter_status::parse(api_request& http) {
-  return write_request<message>(http);
-}
-
 api_response datacenter_status::render(m::DatacenterStatus& answer, const api_request& http) {
   return object_response(answer, http);
 }

@@ -36,15 +36,22 @@ constexpr audited_fields txn_objects[] = {
 constexpr route_traits transaction_route{body_kind::transaction, admit_as::method, txn_objects};
 
 // clang-format off
-constexpr route all_txn_routes[] = {
-    {"/v1/txn", {{{PUT, &run_txn}}}, transaction_route},
+constexpr operation txn_operations[] = {
+    {section::kv, PUT, "/v1/txn", run_txn, transaction_route,
+     {.summary = "Run KV and catalog operations atomically", .acl = "that of each operation", .query = "@read",
+      .body = "TxnOp[]", .response = "TxnResponse",
+      .statuses = {{{409, "Rolled back; Errors has the causes.", "TxnResponse"}}}}},
+};
+
+constexpr api_definition txn_definitions[] = {
+    define_schema("TxnResponse", "+QueryMetaFields Results:TxnResult[]? Errors:TxnError[]?"),
 };
 // clang-format on
 
 }  // namespace
 
 route_table txn_routes() {
-  return all_txn_routes;
+  return {txn_operations, txn_definitions};
 }
 
 }  // namespace troupe::gateway::routing

@@ -14,17 +14,11 @@ namespace troupe::gateway {
 // A TxnRead, or a Propose if an operation writes.
 m::result<std::unique_ptr<google::protobuf::Message>> parse_txn(api_request& http);
 
-struct txn_read {
-  using message = m::TxnRead;
-  using reply = m::TxnReadReply;
-  static constexpr auto ask = target::router;
+struct txn_read : endpoint<m::TxnRead> {
   static api_response render(reply& answer, const api_request& http);
 };
 
-struct txn_write {
-  using message = m::Propose;
-  using reply = m::CommandResult;
-  static constexpr auto ask = target::router;
+struct txn_write : endpoint<m::Propose> {
   static api_response render(reply& answer, const api_request& http);
 };
 

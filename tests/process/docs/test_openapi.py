@@ -7,7 +7,6 @@ import re
 import string
 import subprocess
 import sys
-import tomllib
 import urllib.parse
 import uuid
 
@@ -20,9 +19,11 @@ from acl_matrix.case import Case
 from acl_matrix.cluster import Agent
 from acl_matrix.observe import CASES
 from acl_matrix.outcome import send
+from acl_matrix.routes import HOLDERS, JUDGED_TOKENS, derived_case, operations_without
 from acl_matrix.write_cases import INTENTION, LEAVE, created
 from support import peering
 from support.agent import BINARY, wait_for
+from support.route_table import RouteTable
 
 FOLDER = pathlib.Path(__file__).resolve().parents[3] / "deploy/reference"
 sys.path.insert(0, str(FOLDER))
@@ -120,18 +121,18 @@ def test_the_description_is_up_to_date():
     assert checked.returncode == 0, checked.stderr
 
 
-def test_a_route_or_parameter_that_only_one_side_has_is_an_error():
-    described = tomllib.loads(openapi.TABLE.read_text())
-    operations = described["operations"]["KV"]
-    operations["GET /v1/txn"] = operations.pop("PUT /v1/txn")
-    operations["PUT /v1/kv/{key}"]["query"] = "dc flags cas acquire release unread"
-    assert openapi.disagreements(described) == [
-        "PUT /v1/txn has no description",
-        "GET /v1/txn is not a route",
-        "?ttl, read in gateway/http/kv, has no description",
-        "?ttl, read in gateway/http, has no description",
-        "parameter ttl is not used",
-        "?unread is never read",
+def test_a_name_that_is_undefined_unused_or_declared_twice_is_an_error():
+    printed = json.loads(subprocess.check_output([BINARY, "help", "-format=routes"]))
+    write = next(each for each in printed["operations"] if (each["method"], each["path"]) == ("PUT", "/v1/kv/{key}"))
+    write |= {"query": write["query"].replace("ttl", "unknown"), "headers": "X-Unknown"}
+    printed["operations"].append(write)
+    printed["definitions"].append(["parameters", "dc", "string", "Another."])
+    assert RouteTable(printed).problems() == [
+        "PUT /v1/kv/{key} is declared twice",
+        "parameters: dc is declared twice",
+        "parameters: unknown is not defined",
+        "parameters: ttl is not used",
+        "headers: X-Unknown is not defined",
     ]
 
 
@@ -154,14 +155,11 @@ def test_every_integer_has_a_format_that_generators_know():
 @pytest.mark.safety
 def test_the_required_acls_agree_with_the_permission_matrix():
     expected = table.merge(table.parse(table.RECORDED.read_text()) + table.parse(table.DIFFERENCES.read_text()))
-    tokens = {"anonymous", "reader", "operator", "acl_admin"}
-    holders = {"none": tokens, "acl:read": {"reader", "acl_admin"}, "acl:write": {"acl_admin"}, "mesh:write": {"operator"}}
-    for resource in ("operator", "keyring", "agent", "mesh"):
-        holders |= {f"{resource}:read": {"reader", "operator"}, f"{resource}:write": {"operator"}}
     compared = 0
     for case in (case for case in CASES if not case.is_dns):
-        if (acl := OPERATIONS[operation_for(case.method, case.target)].get("x-required-acl")) in holders:
-            assert {token for token in tokens if not expected[case.name][token, "server"].startswith("403")} == holders[acl], case.name
+        if (acl := OPERATIONS[operation_for(case.method, case.target)].get("x-required-acl")) in HOLDERS:
+            allowed = {token for token in JUDGED_TOKENS if not expected[case.name][token, "server"].startswith("403")}
+            assert allowed == HOLDERS[acl], case.name
             compared += 1
     assert compared > 70
 
@@ -210,7 +208,8 @@ def test_real_requests_and_responses_match_the_description(agents):
         client.wait_for_leader()
         variables = seed.seed(server, client) | {"node": server.node}
         assert server.get("/v1/openapi.json").json() == DOCUMENT
-        for case in (case for case in CASES + MORE_CASES if not case.is_dns and case is not LEAVE):
+        derived = [derived_case(each) for each in operations_without(CASES + MORE_CASES)]
+        for case in (case for case in CASES + MORE_CASES + derived if not case.is_dns and case is not LEAVE):
             variables |= {"unique": uuid.uuid4().hex, "raw_body": None} | (case.prepare and case.prepare(server) or {})
             target = string.Template(case.target).substitute(variables)
             body = variables["raw_body"] if case.body is None else string.Template(json.dumps(case.body)).substitute(variables).encode()

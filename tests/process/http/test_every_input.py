@@ -20,7 +20,7 @@ QUESTIONS = 200
 MEGABYTES_MAX = 300
 KEY = "AAAAAAAAAAAAAAAAAAAAAA=="  # of the gossip: there is none to speak to
 
-# Writing routes are asked more often than others, and those that refuse all least.
+# Writing routes are asked more often than others.
 # Whoever shows no token may do everything: so access control is asked all the time, and all of it can be reached.
 ROOT = "11111111-2222-3333-4444-555555555555"
 ACL = {"enabled": True, "default_policy": "deny", "tokens": {"initial_management": ROOT, "default": ROOT}}
@@ -64,7 +64,7 @@ class life:
     def share_of(self, pattern):
         if pattern == "/v1/agent/leave":
             return 0
-        return WRITING.get(pattern, READING) if pattern in routes.ROUTES else 1
+        return WRITING.get(pattern, READING)
 
     def megabytes(self):
         status = pathlib.Path(f"/proc/{self.agent.process.pid}/status").read_text()
@@ -96,8 +96,6 @@ class life:
             raise AssertionError(f"{given[:2000]}: {why!r}") from why
 
     def learn(self, request, answer):
-        is_known = request.pattern in routes.ROUTES or b".." in request.tail  # which leads to others
-        assert answer.status != 200 or is_known, "a new route: it needs a line in routes.py"
         self.kept.note(request, answer)
         kind = {"/v1/session/create": "session", "/v1/query": "query"}.get(request.pattern)
         if kind and request.method != "GET" and answer.status == 200:

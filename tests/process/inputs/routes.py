@@ -1,20 +1,22 @@
-"""Requests to every route of the program's own table. A route that is not in ROUTES has to refuse whatever comes."""
+"""Requests to every route of the program's own table. ROUTES adds plausible path ends and bodies."""
 import dataclasses
-import pathlib
-import re
 import urllib.parse
 
 from inputs import bodies
 from inputs.acknowledged import LOOSE
 from inputs.fillings import RIGHT_TO_LEFT, to_json
-
-TABLES = sorted((pathlib.Path(__file__).resolve().parents[3] / "gateway" / "http").rglob("routes.cpp"))
+from support.route_table import route_table, wire_name
 
 
 def patterns():
-    found = re.findall(r'^ +\{"(/v1/[^"]+)",', "".join(table.read_text() for table in TABLES), re.M)
-    assert len(found) > 100, "the table of routes is written in another way"
-    return found
+    return list(dict.fromkeys(each["pattern"] for each in route_table().operations if each["pattern"].startswith("/v1/")))
+
+
+def parameters_of(pattern):
+    """Those of all its methods, since one method must also bear the others'."""
+    table = route_table()
+    names = [wire_name(name) for each in table.operations if each["pattern"] == pattern for name in table.query_of(each)]
+    return [name for name in dict.fromkeys([*names, "pretty"]) if name not in NOT_DRAWN]
 
 
 @dataclasses.dataclass
@@ -43,12 +45,11 @@ def escaped(text):
 
 
 class route:
-    """What is told by the path's end, by parameters of its own, and by the bodies of its methods."""
+    """How to fill the path's end, the required parameters, and the bodies of its methods."""
 
-    def __init__(self, tail=None, parameters="", required=None, **bodies_by_method):
+    def __init__(self, tail=None, required=None, **bodies_by_method):
         self.tail = tail
         self.required = required  # makes the parameters that a request cannot succeed without
-        self.parameters = parameters.split()
         self.bodies = bodies_by_method
 
 
@@ -91,8 +92,8 @@ PARAMETERS = {
     "max-age": lambda f: f.duration(), "max-bytes": lambda f: f.number(1024, 1 << 20), "max-keys": lambda f: f.number(1000, 1 << 20),
     "merge-central-config": lambda f: f.text(b""), "peer": lambda f: f.text(b""), "ns": lambda f: f.text(), "partition": lambda f: f.text(),
 }
-READ = "dc stale consistent max_stale index wait cached pretty near node-meta filter"
-LISTED = READ + " tag passing merge-central-config peer ns deadline require-all max-last-known"
+# A stream has no end. The others name keys, which only `required` and make_request() may do.
+NOT_DRAWN = {"stream", "exact-name", "acquire", "release", "key", "prefix"}
 HEADERS = [b"X-Consul-Token", b"Authorization", b"Cache-Control", b"Accept", b"Accept-Encoding", b"X-Forwarded-For", b"X-Consul-Namespace",
            b"Content-Type", b"If-None-Match", b"Expect"]
 
@@ -148,129 +149,63 @@ def kv_change(f):
 
 
 ROUTES = {
-    "/v1/kv/": route(key, "flags cas ttl raw recurse keys separator limit after dc stale consistent index wait", PUT=value),
-    "/v1/kv-apply": route(None, "dc dry-run pretty", loose_scope(), PUT=kv_change),
-    "/v1/kv-history/rollback": route(None, "dc dry-run pretty", loose_scope(b"to"), PUT=change_options),
-    "/v1/kv-history/tracked": route(None, READ + " max-age max-bytes", tracked_prefix),
-    "/v1/kv-quota": route(None, READ + " max-bytes max-keys", tracked_prefix),
-    "/v1/kv-history/changes": route(None, READ + " limit after before", loose_scope()),
-    "/v1/kv-history/diff": route(None, READ + " to", loose_scope(b"from")),
-    "/v1/kv-history/values": route(None, READ, loose_scope(b"at")),
+    "/v1/kv/": route(key, PUT=value),
+    "/v1/kv-apply": route(required=loose_scope(), PUT=kv_change),
+    "/v1/kv-history/rollback": route(required=loose_scope(b"to"), PUT=change_options),
+    "/v1/kv-history/tracked": route(required=tracked_prefix),
+    "/v1/kv-quota": route(required=tracked_prefix),
+    "/v1/kv-history/changes": route(required=loose_scope()),
+    "/v1/kv-history/diff": route(required=loose_scope(b"from")),
+    "/v1/kv-history/values": route(required=loose_scope(b"at")),
 
     "/v1/catalog/register": route(PUT=bodies.registration),
     "/v1/catalog/deregister": route(PUT=bodies.deregistration),
-    "/v1/catalog/datacenters": route(None, "cached"),
-    "/v1/catalog/nodes": route(None, READ),
-    "/v1/catalog/services": route(None, READ),
-    "/v1/catalog/service/": route(name, LISTED),
-    "/v1/catalog/connect/": route(name, LISTED),
-    "/v1/catalog/node/": route(name, READ),
-    "/v1/catalog/node-services/": route(name, READ),
-    "/v1/catalog/gateway-services/": route(name, READ),
 
-    "/v1/health/node/": route(name, READ),
-    "/v1/health/checks/": route(name, READ),
-    "/v1/health/state/": route(lambda f: f.text(b"any", b"critical"), READ),
-    "/v1/health/services": route(None, READ + " tag passing limit after"),
-    "/v1/health/service/": route(name, LISTED),
-    "/v1/health/connect/": route(name, LISTED),
-    "/v1/health/ingress/": route(name, LISTED),
+    "/v1/health/state/": route(lambda f: f.text(b"any", b"critical")),
 
-    "/v1/timeline": route(None, READ + " kind since node service check limit after new"),
-
-    "/v1/agent/self": route(None, "pretty"),
-    "/v1/agent/version": route(None, "pretty"),
-    "/v1/openapi.json": route(),
-    "/v1/agent/members": route(None, "wan segment filter"),
-    "/v1/agent/services": route(None, "filter"),
-    "/v1/agent/service/": route(name, "hash wait"),
-    "/v1/agent/checks": route(None, "filter"),
-    "/v1/agent/health/service/id/": route(name, "format"),
-    "/v1/agent/health/service/name/": route(name, "format"),
-    "/v1/agent/service/register": route(None, "replace-existing-checks", PUT=bodies.agent_service),
+    "/v1/agent/service/register": route(PUT=bodies.agent_service),
     "/v1/agent/service/update/": route(name, PUT=lambda f: f.each_of({
         "AddTags": lambda: f.several(f.word), "RemoveTags": lambda: f.several(f.word), "SetMeta": f.pairs, "RemoveMeta": lambda: f.several(f.word)})),
-    "/v1/agent/service/deregister/": route(name),
-    "/v1/agent/service/maintenance/": route(name, "enable reason"),
-    "/v1/agent/maintenance": route(None, "enable reason"),
     "/v1/agent/check/register": route(PUT=bodies.agent_check),
-    "/v1/agent/check/deregister/": route(name),
-    "/v1/agent/check/pass/": route(name, "note"),
-    "/v1/agent/check/warn/": route(name, "note"),
-    "/v1/agent/check/fail/": route(name, "note"),
     "/v1/agent/check/update/": route(name, PUT=bodies.check_report),
-    "/v1/agent/join/": route(lambda f: f.closed, "wan"),
-    "/v1/agent/leave": route(),  # ends the agent, so it comes last: see test_every_input.py
-    "/v1/agent/force-leave/": route(lambda f: f.text(b"n1", b"a"), "prune wan"),
-    "/v1/agent/connect/ca/roots": route(None, READ),
-    "/v1/agent/connect/ca/leaf/": route(name, "index wait"),
-    "/v1/agent/host": route(None, "pretty"),
-    "/v1/agent/reload": route(),
-    "/v1/agent/metrics": route(None, "format pretty"),
-    "/v1/agent/metrics/stream": route(),
-    "/v1/agent/monitor": route(None, "loglevel logjson"),
+    "/v1/agent/join/": route(lambda f: f.closed),
+    "/v1/agent/force-leave/": route(lambda f: f.text(b"n1", b"a")),
 
-    "/v1/status/leader": route(None, "dc"),
-    "/v1/status/peers": route(None, "dc"),
-    "/v1/event/fire/": route(name, "node service tag dc", PUT=lambda f: f.text()),
-    "/v1/event/list": route(None, "name node service tag index wait"),
-    "/v1/coordinate/datacenters": route(None, "pretty"),
-    "/v1/coordinate/nodes": route(None, READ + " segment"),
-    "/v1/coordinate/node/": route(name, READ + " segment"),
+    "/v1/event/fire/": route(name, PUT=lambda f: f.text()),
     "/v1/coordinate/update": route(PUT=bodies.coordinate),
-    "/v1/connect/ca/roots": route(None, READ),
-    "/v1/config": route(None, "cas dc", PUT=bodies.config_entry),
-    "/v1/config/": route(lambda f: f.any_of([b"", b"service-resolver", b"exported-services"]) + f.any_of([b"", b"/" + f.text()]), READ + " cas"),
-    "/v1/exported-services": route(None, READ),
-    "/v1/imported-services": route(None, READ),
-    "/v1/discovery-chain/": route(name, READ + " compile-dc", POST=lambda f: f.each_of({
+    "/v1/config": route(PUT=bodies.config_entry),
+    "/v1/config/": route(lambda f: f.any_of([b"", b"service-resolver", b"exported-services"]) + f.any_of([b"", b"/" + f.text()])),
+    "/v1/discovery-chain/": route(name, POST=lambda f: f.each_of({
         "OverrideMeshGateway": lambda: {"Mode": f.word(b"local")}, "OverrideProtocol": lambda: f.word(b"grpc"), "OverrideConnectTimeout": f.duration})),
-    "/v1/connect/ca/configuration": route(None, "pretty", PUT=bodies.authority),
+    "/v1/connect/ca/configuration": route(PUT=bodies.authority),
 
-    "/v1/snapshot": route(None, "dc stale consistent force", PUT=value),
-    "/v1/session/create": route(None, "dc", PUT=bodies.session),
-    "/v1/session/destroy/": route(ROUTE_ID("session"), "dc"),
-    "/v1/session/renew/": route(ROUTE_ID("session"), "dc"),
-    "/v1/session/info/": route(ROUTE_ID("session"), READ),
-    "/v1/session/node/": route(lambda f: f.text(b"n1"), READ),
-    "/v1/session/list": route(None, READ),
-    "/v1/txn": route(None, "dc stale consistent", PUT=bodies.transaction),
-    "/v1/query": route(None, READ, POST=bodies.prepared_query),
-    "/v1/query/": route(asked_query, READ + " limit connect", PUT=bodies.prepared_query),
+    "/v1/snapshot": route(PUT=value),
+    "/v1/session/create": route(PUT=bodies.session),
+    "/v1/session/destroy/": route(ROUTE_ID("session")),
+    "/v1/session/renew/": route(ROUTE_ID("session")),
+    "/v1/session/info/": route(ROUTE_ID("session")),
+    "/v1/session/node/": route(lambda f: f.text(b"n1")),
+    "/v1/txn": route(PUT=bodies.transaction),
+    "/v1/query": route(POST=bodies.prepared_query),
+    "/v1/query/": route(asked_query, PUT=bodies.prepared_query),
 
     "/v1/acl/bootstrap": route(PUT=lambda f: f.value({b"BootstrapSecret": b"a"})),
-    "/v1/acl/replication": route(None, "dc pretty"),
-    "/v1/acl/refusals": route(None, READ),
-    "/v1/agent/crashes": route(None, "pretty"),
-    "/v1/agent/callers": route(None, "pretty"),
-    "/v1/agent/acl-refusals": route(None, "pretty"),
-    "/v1/acl/tokenless-agents": route(None, READ, PUT=lambda f: {"Allowed": f.chance(0.5)}),
-    "/v1/acl/revoked-nodes": route(None, READ),
+    "/v1/acl/tokenless-agents": route(PUT=lambda f: {"Allowed": f.chance(0.5)}),
     # Not a registered node: revoking it would remove acknowledged rows.
-    "/v1/acl/revoked-nodes/": route(lambda f: b"revoked-" + f.text(b"a"), "dc pretty"),
-    "/v1/acl/why": route(None, f"{READ} resource access name"),
-    "/v1/acl/templated-policies": route(None, "pretty"),
-    "/v1/acl/templated-policy/name/": route(lambda f: f.text(b"builtin/service"), "pretty"),
-    "/v1/acl/token/self": route(None, READ),
+    "/v1/acl/revoked-nodes/": route(lambda f: b"revoked-" + f.text(b"a")),
+    "/v1/acl/templated-policy/name/": route(lambda f: f.text(b"builtin/service")),
     "/v1/acl/logout": route(POST=lambda f: f.text(b"")),
     "/v1/agent/token/": route(lambda f: f.text(b"replication"), PUT=lambda f: {"Token": f.word()}),
-    "/v1/acl/policies": route(None, READ),
     "/v1/acl/policy": route(PUT=bodies.acl_policy),
-    "/v1/acl/policy/": route(name, READ, PUT=bodies.acl_policy),
-    "/v1/acl/policy/name/": route(name, READ),
-    "/v1/acl/roles": route(None, READ),
+    "/v1/acl/policy/": route(name, PUT=bodies.acl_policy),
     "/v1/acl/role": route(PUT=bodies.acl_holder),
-    "/v1/acl/role/": route(name, READ, PUT=bodies.acl_holder),
-    "/v1/acl/role/name/": route(name, READ),
-    "/v1/acl/tokens": route(None, READ),
+    "/v1/acl/role/": route(name, PUT=bodies.acl_holder),
     "/v1/acl/token": route(PUT=bodies.acl_holder),
-    "/v1/acl/token/": route(name, READ, PUT=bodies.acl_holder),
-    "/v1/acl/auth-methods": route(None, READ),
+    "/v1/acl/token/": route(name, PUT=bodies.acl_holder),
     "/v1/acl/auth-method": route(PUT=bodies.acl_auth_method),
-    "/v1/acl/auth-method/": route(name, READ, PUT=bodies.acl_auth_method),
-    "/v1/acl/binding-rules": route(None, READ),
+    "/v1/acl/auth-method/": route(name, PUT=bodies.acl_auth_method),
     "/v1/acl/binding-rule": route(PUT=bodies.acl_binding_rule),
-    "/v1/acl/binding-rule/": route(name, READ, PUT=bodies.acl_binding_rule),
+    "/v1/acl/binding-rule/": route(name, PUT=bodies.acl_binding_rule),
     "/v1/acl/login": route(POST=lambda f: {"AuthMethod": f.word(b"m"), "BearerToken": f.text(b"a.b.c", b"eyJhbGciOiJSUzI1NiJ9.e30.YQ"),
                                            "Meta": f.pairs()}),
     "/v1/acl/templated-policy/preview/": route(lambda f: f.text(b"builtin/service"), POST=lambda f: {"Name": f.word()}),
@@ -281,53 +216,23 @@ ROUTES = {
     "/v1/agent/connect/authorize": route(POST=lambda f: {
         "Target": f.word(), "ClientCertURI": f.text(b"spiffe://a.consul/ns/default/dc/dc1/svc/web"), "ClientCertSerial": f.word()}),
     "/v1/agent/connect/proxy": route(POST=lambda f: {"Kind": f.word(b"connect-proxy"), "Service": f.word(), "Proxy": bodies.proxy(f)}),
-    "/v1/agent/connect/proxy/": route(name, "wait patch inspect transparent"),
-    "/v1/agent/connect/xds": route(None, "proxy"),
-    "/v1/connect/intentions": route(None, READ, POST=intention),
-    "/v1/connect/intentions/": route(name, READ, PUT=intention),
-    "/v1/connect/intentions/exact": route(None, "source destination", PUT=intention),
-    "/v1/connect/intentions/match": route(None, READ + " by name"),
-    "/v1/connect/intentions/check": route(None, "source destination explain"),
-    "/v1/connect/intentions/observed": route(None, READ + " destination", PUT=lambda f: f.several(lambda: {
+    "/v1/connect/intentions": route(POST=intention),
+    "/v1/connect/intentions/": route(name, PUT=intention),
+    "/v1/connect/intentions/exact": route(PUT=intention),
+    "/v1/connect/intentions/observed": route(PUT=lambda f: f.several(lambda: {
         "Source": f.word(), "Destination": f.word(), "Allowed": f.chance(0.5), "SourceDatacenter": f.word()})),
     "/v1/peering/token": route(POST=lambda f: {"PeerName": f.word(), "Meta": f.pairs(), "ServerExternalAddresses": f.several(lambda: f.word(b"127.0.0.1:1"))}),
     "/v1/peering/establish": route(POST=lambda f: {"PeerName": f.word(), "Meta": f.pairs(), "PeeringToken": f.word(b"e30=", b"eyJ")}),
-    "/v1/peering/": route(name, READ),
-    "/v1/peerings": route(None, READ),
-    "/v1/internal/ui/exported-services": route(None, READ + " peer"),
-    "/v1/internal/ui/services": route(None, READ + " failing changed"),
-    "/v1/internal/ui/nodes": route(None, READ + " summary"),
-    "/v1/internal/ui/node/": route(name, READ),
-    "/v1/internal/ui/gateway-services-nodes/": route(name, READ),
-    "/v1/internal/ui/topology": route(None, READ),
-    "/v1/internal/ui/service-topology/": route(name, READ + " kind"),
-    "/v1/internal/ui/proxy-diagnosis/": route(name, "node"),
-    "/v1/internal/ui/traffic": route(None, READ, PUT=lambda f: {"Service": f.word(), "Counts": f.several(lambda: {
+    "/v1/internal/ui/traffic": route(PUT=lambda f: {"Service": f.word(), "Counts": f.several(lambda: {
         "Other": {"Name": f.word(), "Datacenter": f.word()}, "Connections": f.number(1)})}),
-    "/v1/internal/ui/intention-impact": route(None, "dc", POST=lambda f: {
+    "/v1/internal/ui/intention-impact": route(POST=lambda f: {
         "Kind": f.word(b"service-intentions"), "Name": f.word(), "Sources": f.several(lambda: {"Name": f.word(), "Action": f.word(b"deny")})}),
-    "/v1/internal/ui/datacenter": route(None, READ),
-    "/v1/internal/ui/catalog-overview": route(None, READ),
 
-    "/v1/operator/raft/configuration": route(None, READ),
-    "/v1/operator/raft/transfer-leader": route(None, "id"),
-    "/v1/operator/raft/peer": route(None, "id address force"),
-    "/v1/operator/autopilot/configuration": route(None, "cas dc stale", PUT=bodies.autopilot),
-    "/v1/operator/autopilot/health": route(None, "dc"),
-    "/v1/operator/autopilot/state": route(None, "dc stale"),
-    "/v1/operator/join-token": route(None, "", PUT=bodies.join_token),
-    "/v1/operator/join-token/revoke": route(None, "", PUT=lambda f: {"Token": f.word()}),
-    "/v1/operator/cluster/adopt": route(None, "dc"),
-    "/v1/operator/cluster/discard": route(None, "dc cluster dry-run force"),
-    "/v1/agent/cluster/forget": route(None, "dc"),
-    "/v1/operator/upgrade/finalize": route(None, "dc"),
-    "/v1/operator/upgrade/status": route(None, "dc"),
-    "/v1/operator/replication": route(None, "dc pretty"),
-    "/v1/operator/replication/source/": route(lambda f: f.text(b"dc2"), "dc cluster-id"),
-    "/v1/status/problems": route(None, "dc pretty"),
-    "/v1/operator/external-checks": route(None, "dc pretty"),
-    "/v1/operator/usage": route(None, READ + " global"),
-    "/v1/operator/keyring": route(None, "relay-factor local-only", POST=bodies.gossip_key, PUT=bodies.gossip_key, DELETE=bodies.gossip_key),
+    "/v1/operator/autopilot/configuration": route(PUT=bodies.autopilot),
+    "/v1/operator/join-token": route(PUT=bodies.join_token),
+    "/v1/operator/join-token/revoke": route(PUT=lambda f: {"Token": f.word()}),
+    "/v1/operator/replication/source/": route(lambda f: f.text(b"dc2")),
+    "/v1/operator/keyring": route(POST=bodies.gossip_key, PUT=bodies.gossip_key, DELETE=bodies.gossip_key),
 }
 
 
@@ -337,10 +242,12 @@ def make_request(f, pattern, methods):
     method = f.any_of(methods)
     if method == "DELETE" and f.chance(0.7):
         method = f.any_of(methods)
-    known = ROUTES.get(pattern) or route(name, READ, **dict.fromkeys(["PUT", "POST"], bodies.registration))
+    known = ROUTES.get(pattern) or route(name)
     tail = known.tail(f) if known.tail and pattern.endswith("/") else b""
-    makers = [(each, PARAMETERS[each]) for each in known.parameters]  # a missing one fails with any seed
-    query = [(each.encode(), number_or_text(make(f))) for each, make in makers if f.chance(0.15)]
+    drawn = [each for each in parameters_of(pattern) if f.chance(0.15)]
+    if f.chance(0.2):  # one that the route may not expect
+        drawn.append(f.any_of(sorted(set(PARAMETERS) - NOT_DRAWN - {"token", *drawn})))
+    query = [(each.encode(), number_or_text(PARAMETERS.get(each, name)(f))) for each in drawn]
     query += known.required(f) if known.required else []
     if f.odd():
         query.append((f.text(), f.text()))
