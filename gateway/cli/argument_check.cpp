@@ -49,15 +49,10 @@ class argument_checker {
 
  private:
   void check_options() {
+    problems_ = flags_taken_as_values(line_, is_strict_);
     std::map<std::string_view, std::optional<std::string>> values;
     for (const auto& each : line_.options) {
       const auto name = each.declared->name;
-      // As after an unset shell variable.
-      if (const auto taken = line_.flag_of(each.next_word.value_or("")))
-        problems_.push_back(
-            {is_strict_,
-             fmt::format("-{} has no value, and would take -{} as one", name, taken->name),
-             fmt::format("Write -{}=VALUE.", name)});
       // Wrappers commonly set the shared flags, for their callers to override.
       if (each.declared->is_repeatable || !each.declared->heading.empty())
         continue;
@@ -103,13 +98,15 @@ class argument_checker {
     if (form_.ends_with_text)
       return fmt::format("If {} has several words, put it in quotes.",
                          form_.name_at(form_.most - 1));
-    if (const auto meant = line_.flag_of("-" + surplus.word))
-      return fmt::format("Did you mean -{}?", meant->name);
     for (const auto& each : line_.arguments) {
       if (each.follows && each.follows->value() && each.follows->declared->heading.empty())
         return fmt::format("If the value of -{} has several words, put it in quotes.",
                            each.follows->declared->name);
     }
+    if (const auto meant = line_.flag_of("-" + surplus.word))
+      return fmt::format("Did you mean -{}?", meant->name);
+    if (surplus.word.find(':') != std::string::npos && line_.flag_of("-address"))
+      return "Is it the value of -address?";
     for (const std::string name : {"service", "name", "accessor-id", "id"}) {
       if (form_.most == 0 && line_.flag_of("-" + name))
         return line_.has(name) ? "" : fmt::format("Is it the value of -{}?", name);
@@ -125,6 +122,12 @@ class argument_checker {
     if (starts_empty || given.size() < form_.least)
       problems_.push_back({true, fmt::format("missing {} argument",
                                              form_.name_at(starts_empty ? 0 : given.size()))});
+    if (given.size() == 1 && given[0].follows && !given[0].follows->value() &&
+        (given[0].word == "true" || given[0].word == "false"))
+      problems_.push_back({false,
+                           fmt::format("\"{}\" is read as {}", given[0].word, form_.name_at(0)),
+                           fmt::format("To set the option, write -{}={}.",
+                                       given[0].follows->declared->name, given[0].word)});
     if (form_.ends_with_text && given.size() > 1 && !given[1].is_escaped &&
         !form_.name_at(1).empty() && line_.flag_of(given[1].word))
       problems_.push_back(
@@ -139,6 +142,20 @@ class argument_checker {
 };
 
 }  // namespace
+
+std::vector<argument_problem> flags_taken_as_values(const split_line& line, bool is_error) {
+  std::vector<argument_problem> problems;
+  for (const auto& each : line.options) {
+    const auto value = each.next_word.value_or("");
+    const auto taken = line.flag_of(value);
+    if (taken && value.find(' ') == std::string::npos)  // else it is quoted text
+      problems.push_back({is_error,
+                          fmt::format("-{} has no value, and would take -{} as one",
+                                      each.declared->name, taken->name),
+                          fmt::format("Write -{}=VALUE.", each.declared->name)});
+  }
+  return problems;
+}
 
 std::vector<argument_problem> check_arguments(const syntax& form, split_line& line) {
   return argument_checker(form, line).run();

@@ -15,6 +15,9 @@ struct argument_problem {
   std::string suggestion{};
 };
 
+// As after an unset shell variable: `-reason -service=web`.
+std::vector<argument_problem> flags_taken_as_values(const split_line& line, bool is_error);
+
 // `line` has no invalid option. Removes its surplus arguments.
 std::vector<argument_problem> check_arguments(const syntax& form, split_line& line);
 

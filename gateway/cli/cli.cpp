@@ -1,5 +1,6 @@
 #include "gateway/cli/cli.hpp"
 
+#include <algorithm>
 #include <cstdio>
 #include <iostream>
 #include <iterator>
@@ -32,7 +33,12 @@ bool asks_for_help(const std::string& word) {
 std::string unknown_word(const std::vector<command>& commands, const std::string& group,
                          const std::string& word, std::string_view program) {
   const auto prefix = group.empty() ? "" : group + ' ';
-  const auto meant = messages::nearest_word(word, words_behind(commands, group));
+  const auto known = words_behind(commands, group);
+  std::string meant(messages::nearest_word(word, known));
+  for (const auto& [habit, own] : {std::pair{"set", "put"}, {"ls", "list"}, {"rm", "delete"}}) {
+    if (word == habit && std::ranges::count(known, own) != 0)
+      meant = own;
+  }
   return fmt::format("Unknown command {}{}\n", messages::go_quote(prefix + word),
                      meant.empty() ? fmt::format("\nSee `{} {}-help`.", program, prefix)
                                    : fmt::format("; did you mean \"{}{}\"?", prefix, meant));

@@ -23,6 +23,7 @@
 #include "deploy/agent/node/preflight.hpp"
 #include "deploy/agent/node/service_manager.hpp"
 #include "deploy/agent/node/signals.hpp"
+#include "gateway/cli/argument_check.hpp"
 #include "gateway/cli/command_context.hpp"
 #include "gateway/cli/help.hpp"
 #include "messages/error_reason.hpp"
@@ -207,6 +208,12 @@ int run_agent(command_context& ctx) {
     }
     return refuse(ctx, config.error().detail);
   }
+  // Only a warning: the agent may have run with these flags for long.
+  see_agent_flags([&ctx](const auto& flags) {
+    const gateway::cli::split_line line(ctx.self.arguments, flags, ctx.args);
+    for (const auto& each : gateway::cli::flags_taken_as_values(line, false))
+      ctx.err("Warning: " + each.text + ". " + each.suggestion + "\n");
+  });
   if (is_validate_only()) {
     const auto valid = preflight_start(*std::move(config));
     ctx.out(valid ? "Configuration is valid!\n" : "");

@@ -127,6 +127,8 @@ int write_entry(command_context& ctx) {
   only.add_to(ctx.flags);
   if (const auto done = ctx.parse())
     return *done;
+  if (!only.cas && only.modify_index != 0)
+    return ctx.fail("Cannot specify -modify-index without -cas");
   const auto entry = entry_in(ctx.flags.rest().front(), ctx);
   if (!entry)
     return 1;

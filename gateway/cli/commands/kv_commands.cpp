@@ -247,6 +247,10 @@ int kv_put(command_context& ctx) {
   if ((options.acquire || options.release) && options.session.empty())
     return wrong_usage(ctx, fmt::format("Missing -session (required with -{})",
                                         options.acquire ? "acquire" : "release"));
+  if (options.modify_index != 0 && !options.cas)
+    return wrong_usage(ctx, "Cannot specify -modify-index without -cas");
+  if (!options.session.empty() && !options.acquire && !options.release)
+    ctx.err("Warning: -session has no effect without -acquire or -release\n");
   auto data = data_argument(ctx.flags.rest().size() > 1 ? ctx.flags.rest()[1] : "", ctx);
   if (!data)
     return wrong_usage(ctx, data.error().detail);

@@ -1,4 +1,5 @@
 // services register, deregister.
+#include <algorithm>
 #include <map>
 #include <set>
 
@@ -111,11 +112,26 @@ struct service_flags {
   std::map<std::string, std::string> meta;
   std::map<std::string, std::string> tagged_addresses;
   std::map<std::string, std::string> tag_checks;
-  std::string check_http;
-  std::string check_tcp;
+  std::vector<std::string> check_http;
+  std::vector<std::string> check_tcp;
   std::chrono::nanoseconds check_interval = std::chrono::seconds(10);
   std::string region;
   std::string zone;
+
+  bool has_checks() const { return !check_http.empty() || !check_tcp.empty(); }
+
+  // Empty: none.
+  std::string check_error() const {
+    if (!std::ranges::all_of(check_http, [](const auto& url) {
+          return static_cast<bool>(actors::parse_target_url(url));
+        }))
+      return "-check-http needs a URL, such as http://localhost:8080/health";
+    if (!std::ranges::all_of(check_tcp, [](const auto& target) {
+          return messages::cut_port(target).port.has_value();
+        }))
+      return "-check-tcp needs host:port, such as localhost:8080";
+    return {};
+  }
 
   registration definition() const {
     json::object out{{"name", name},
@@ -137,8 +153,8 @@ struct service_flags {
     if (!region.empty() || !zone.empty())
       out["locality"] = json::object{{"region", region}, {"zone", zone}};
     json::array checks;
-    for (const auto& [type, target] : {std::pair{"HTTP", check_http}, {"TCP", check_tcp}}) {
-      if (!target.empty())
+    for (const auto& [type, targets] : {std::pair{"HTTP", check_http}, {"TCP", check_tcp}}) {
+      for (const auto& target : targets)
         checks.emplace_back(
             json::object{{type, target}, {"Interval", messages::to_go_duration(check_interval)}});
     }
@@ -159,10 +175,11 @@ int register_services(command_context& ctx) {
   service_flags given;
   ctx.flags.add("address", &given.address, "Address of the service. Default: the node's address.")
       .add("check-http", &given.check_http,
-           "URL for a health check, which needs status 2xx to pass.")
+           "URL for a health check, which needs status 2xx to pass. Can be repeated. With "
+           "-check-http or -check-tcp, the instance's other checks are removed.")
       .add("check-interval", &given.check_interval, "Interval of -check-http and -check-tcp.")
       .add("check-tcp", &given.check_tcp,
-           "host:port for a health check, which passes if it can connect.")
+           "host:port for a health check, which passes if it can connect. Can be repeated.")
       .add("id", &given.id, "ID of the service instance. Default: the service name.")
       .add("kind", &given.kind,
            "Kind of the service, such as connect-proxy. Default: a regular service.")
@@ -182,16 +199,23 @@ int register_services(command_context& ctx) {
   if (const auto done = ctx.parse())
     return *done;
   const bool from_files = !ctx.flags.rest().empty();
-  if (from_files == !given.name.empty())
+  if (!from_files && given.name.empty())
     return ctx.fail("Service registration requires at least one argument or flags.");
-  if (ctx.flags.given("check-interval") && given.check_http.empty() && given.check_tcp.empty())
-    return ctx.usage_error("Error: -check-interval needs -check-http or -check-tcp");
   for (const auto& flag : ctx.flags.describe()) {
     if (from_files && flag.heading.empty() && ctx.flags.given(flag.name))
-      ctx.err(fmt::format("Warning: -{} has no effect on services from files\n", flag.name));
+      return ctx.usage_error(
+          fmt::format("Error: \"{}\" is read as a file, on whose services -{} has no effect",
+                      ctx.flags.rest().front(), flag.name));
   }
+  if (ctx.flags.given("check-interval") && !given.has_checks())
+    return ctx.usage_error("Error: -check-interval needs -check-http or -check-tcp");
+  if (const auto why = given.check_error(); !why.empty())
+    return ctx.usage_error("Error: " + why);
+  api_client::parameters query;
+  if (given.has_checks())
+    query.emplace_back("replace-existing-checks", "true");
   for (const auto& [tag, url] : given.tag_checks) {
-    if (from_files || !actors::parse_target_url(url))
+    if (!actors::parse_target_url(url))
       return ctx.usage_error("Error: -tag-check needs -name, and the form tag=http://...");
   }
   auto services = from_files ? services_of_files(ctx.flags.rest(), actors::read_secret, ctx)
@@ -204,7 +228,7 @@ int register_services(command_context& ctx) {
       ctx.err(fmt::format(
           "Warning: service ID \"{}\" is defined more than once; the last definition is used\n",
           service.id));
-    const auto answer = ctx.client.expect("PUT", "/v1/agent/service/register", {}, service.body);
+    const auto answer = ctx.client.expect("PUT", "/v1/agent/service/register", query, service.body);
     if (!answer)
       return failed_request(ctx, fmt::format("Error registering service \"{}\"", service.name),
                             answer.error());

@@ -1,6 +1,7 @@
 """No command drops a word in silence."""
 
 import json
+import os
 import shlex
 import subprocess
 
@@ -8,6 +9,8 @@ import pytest
 
 from support.agent import BINARY, wait_for
 from support.command import command
+
+REGISTER_HELP = "See `troupe services register -help`."
 
 
 @pytest.fixture
@@ -53,6 +56,16 @@ def maintenance(agent):
             'unexpected argument "cleanup-dead-servers"',
             "Did you mean -cleanup-dead-servers?",
         ),
+        (
+            "acl token create -description deploy token",
+            'unexpected argument "token"',
+            "If the value of -description has several words, put it in quotes.",
+        ),
+        ("operator raft remove-peer 127.0.0.1:8300", 'unexpected argument "127.0.0.1:8300"', "Is it the value of -address?"),
+        ("services register -name=w -tag a b", '"b" is read as a file, on whose services -name has no effect', REGISTER_HELP),
+        ("services register -name=w -check-http=/health", "-check-http needs a URL, such as http://localhost:8080/health", REGISTER_HELP),
+        ("services register -name=w -check-http=", "-check-http needs a URL, such as http://localhost:8080/health", REGISTER_HELP),
+        ("services register -name=w -check-tcp=8500", "-check-tcp needs host:port, such as localhost:8080", REGISTER_HELP),
         ("data-dir export here", "missing FILE argument", "See `troupe data-dir export -help`."),
     ],
 )
@@ -114,6 +127,26 @@ def test_a_service_is_registered_with_health_checks(agent, closed_port):
 
     wait_for(lambda: results() == {("http", "passing", "1s"), ("tcp", "critical", "1s")}, what="both results")
     assert typed(agent, "services register -name=db -check-interval=1s")[0] == 1
+    assert typed(agent, f"services register -name=db -check-tcp=127.0.0.1:{agent.port}")[0] == 0
+    assert [each["Type"] for each in agent.get("/v1/agent/checks").json().values()] == ["tcp"]
+
+
+def test_a_modify_index_is_refused_without_cas(agent, tmp_path):
+    (tmp_path / "web.hcl").write_text('Kind = "service-defaults"\nName = "web"')
+    for line in ("kv put -modify-index=1 a 9", f"config write -modify-index=1 {tmp_path}/web.hcl"):
+        code, _, err = typed(agent, line)
+        assert code == 1 and "-modify-index without -cas" in err
+    assert agent.get("/v1/kv/a").status == agent.get("/v1/config/service-defaults/web").status == 404
+
+
+def test_doubtful_words_are_named(agent, tmp_path):
+    assert typed(agent, "kv put -session=abc a 1")[::2] == (0, "Warning: -session has no effect without -acquire or -release\n")
+    assert typed(agent, "kv list -recurse false")[2] == 'Warning: "false" is read as PREFIX. To set the option, write -recurse=false.\n'
+    assert typed(agent, "maint -enable -reason '-token=x rotated'")[::2] == (0, "")
+    assert 'did you mean "kv put"' in typed(agent, "kv set a b")[2]
+    words = [BINARY, "agent", f"-data-dir={tmp_path}", "-bind=127.0.0.1", "-retry-join", "-server"]
+    done = subprocess.run(words, env=os.environ | {"TROUPE_VALIDATE_ONLY": "1"}, capture_output=True, text=True, check=True)
+    assert "Warning: -retry-join has no value, and would take -server as one" in done.stderr
 
 
 def test_the_version_begins_with_the_name_that_was_called():
