@@ -154,6 +154,7 @@ void replicator::wait_for(nanoseconds pause) {
 
 void replicator::next_round() {
   is_idle_ = false;
+  covered_ = waiting_.size();
   if (check_due_ <= now())
     check_source();
   else
@@ -289,7 +290,9 @@ void replicator::finish_round(std::uint64_t index) {
 
 void replicator::fail(const m::failure& why) {
   abandon_round();
-  release_writes(waiting_.size());
+  is_outage_ = means_outage(why);
+  // An attempt that began before a write says nothing about the source since then.
+  release_writes(is_outage_ ? covered_ : waiting_.size());
   ++failures_;
   const bool is_denied = why.code == m::errc::forbidden;
   auto cause = m::text_of(why);
@@ -301,15 +304,19 @@ void replicator::fail(const m::failure& why) {
   status_.set_last_error(own_node().unix_now_ns());
   status_.set_last_error_message(cause);
   status_.clear_pending_removals();
-  wait_for(means_outage(why) ? outage_retry_pause
-                             : retry_pauses.unreported_delay(failures_ - 1, 0));
+  is_idle_ = is_outage_ && waiting_.empty();
+  if (!is_outage_)
+    wait_for(retry_pauses.unreported_delay(failures_ - 1, 0));
+  else
+    wait_for(is_idle_ ? nanoseconds(outage_retry_pause) : 0ns);
   publish();
 }
 
 // -- writes that wait for the replica -------------------------------------------------
 
 caf::result<m::ReplicationStatus> replicator::on_sync() {
-  if (!self_->leads() || failures_ > 0 || is_stopped() || is_late_)
+  // A write that has succeeded shows that an outage is over.
+  if (!self_->leads() || (failures_ > 0 && !is_outage_) || is_stopped() || is_late_)
     return m::ReplicationStatus();
   auto promise = self_->make_response_promise<m::ReplicationStatus>();
   waiting_.push_back({promise, now() + m::limits::replica_wait_max});

@@ -190,8 +190,9 @@ class replicator {
   std::deque<waiting_write> waiting_;  // oldest first
   std::size_t covered_ = 0;            // those that arrived before this round began
   std::optional<timer> wait_timer_;
-  bool is_idle_ = false;  // in the pause after a round, or in a blocking query
-  bool is_late_ = false;  // a wait has expired, and no round has finished since
+  bool is_idle_ = false;    // in the pause after a round or an outage, or in a blocking query
+  bool is_outage_ = false;  // the last failure was one
+  bool is_late_ = false;    // a wait has expired, and no round has finished since
 
   std::deque<m::Command> writes_;
   std::size_t writes_in_flight_ = 0;

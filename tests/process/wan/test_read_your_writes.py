@@ -129,6 +129,17 @@ def test_writes_stay_visible_when_the_primary_is_restored(agents, primary, tmp_p
     assert read(secondary, "config/service-defaults") == [] and expired_waits(secondary) == 0
 
 
+def test_the_first_write_after_an_outage_of_the_primary_is_visible(agents, primary):
+    (secondary,) = secondary_of(agents, primary).servers
+    for name in ("first", "second", "third"):
+        primary.kill()
+        wait_for_state(secondary, "failing", KINDS)
+        primary.start()
+        entry = {"Kind": "service-defaults", "Name": name}
+        wait_for(lambda entry=entry: ask(secondary, "PUT", "/v1/config", ROOT, entry).status == 200, seconds=60, what="a write")
+        assert read(secondary, f"config/service-defaults/{name}")
+
+
 def assert_writes_do_not_wait(secondary, name):
     began = time.monotonic()
     for number in range(3):
