@@ -65,15 +65,28 @@ struct operation_description {
 
 // Not defined: an operation that reaches one does not compile.
 void an_operation_that_writes_must_declare_its_traits();
+void an_operation_begins_with_a_method_and_a_path();
 void an_operation_needs_a_summary_and_an_acl();
 
+// Of "GET /path".
+consteval http_method method_in(std::string_view request) {
+  if (request.starts_with("GET /"))
+    return http_method::get;
+  if (request.starts_with("PUT /"))
+    return http_method::put;
+  if (request.starts_with("POST /"))
+    return http_method::post;
+  if (!request.starts_with("DELETE /"))
+    an_operation_begins_with_a_method_and_a_path();
+  return http_method::delete_;
+}
+
 struct operation {
-  consteval operation(section its_section, http_method its_method, std::string_view its_path,
-                      route_handler handler, const route_traits& its_traits,
-                      const operation_description& described)
+  consteval operation(section its_section, std::string_view request, route_handler handler,
+                      const route_traits& its_traits, const operation_description& described)
       : in(its_section),
-        method(its_method),
-        path(its_path),
+        method(method_in(request)),
+        path(request.substr(request.find('/'))),
         run(handler),
         traits(&its_traits),
         about(described) {
@@ -82,9 +95,9 @@ struct operation {
       an_operation_needs_a_summary_and_an_acl();
   }
   // A GET may take the traits of the other methods on its path.
-  consteval operation(section its_section, http_method its_method, std::string_view its_path,
-                      route_handler handler, const operation_description& described)
-      : operation(its_section, its_method, its_path, handler, plain_route, described) {
+  consteval operation(section its_section, std::string_view request, route_handler handler,
+                      const operation_description& described)
+      : operation(its_section, request, handler, plain_route, described) {
     traits = nullptr;
     if (method != http_method::get)
       an_operation_that_writes_must_declare_its_traits();

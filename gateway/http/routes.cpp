@@ -4,7 +4,7 @@
 #include <algorithm>
 #include <unordered_map>
 
-#include "gateway/http/route_table.hpp"
+#include "gateway/http/serve.hpp"
 #include "messages/ensure.hpp"
 
 namespace troupe::gateway {
@@ -32,11 +32,11 @@ namespace {
 
 // clang-format off
 constexpr operation missing_operations[] = {
-    {section::not_available, GET, "/v1/internal/federation-states", not_available,
+    {section::not_available, "GET /v1/internal/federation-states", not_available,
      {.description = "Federation through mesh gateways is not implemented: 501."}},
-    {section::not_available, GET, "/v1/internal/federation-states/mesh-gateways", not_available,
+    {section::not_available, "GET /v1/internal/federation-states/mesh-gateways", not_available,
      {.description = "Federation through mesh gateways is not implemented: 501."}},
-    {section::not_available, GET, "/v1/internal/federation-state/{datacenter}", not_available,
+    {section::not_available, "GET /v1/internal/federation-state/{datacenter}", not_available,
      {.description = "Federation through mesh gateways is not implemented: 501."}},
 };
 

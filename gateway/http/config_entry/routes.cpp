@@ -1,7 +1,8 @@
 // The routes of this folder's endpoints.
 #include "gateway/http/config_entry/config_entry.hpp"
 #include "gateway/http/config_entry/gateway_services.hpp"
-#include "gateway/http/route_table.hpp"
+#include "gateway/http/operation.hpp"
+#include "gateway/http/serve.hpp"
 #include "messages/error_reason.hpp"
 
 namespace troupe::gateway {
@@ -40,32 +41,32 @@ constexpr route_traits small_config_entry_route{body_kind::small, admit_as::meth
 
 // clang-format off
 constexpr operation config_entry_operations[] = {
-    {section::config_entries, GET, "/v1/discovery-chain/{service}", serve<discovery_chain>,
+    {section::config_entries, "GET /v1/discovery-chain/{service}", serve<discovery_chain>,
      {.summary = "Compile a service's discovery chain", .acl = "service:read", .query = "@blocking @cached compile-dc",
       .response = "DiscoveryChainResponse"}},
-    {section::config_entries, POST, "/v1/discovery-chain/{service}", serve<discovery_chain>, discovery_chain_route,
+    {section::config_entries, "POST /v1/discovery-chain/{service}", serve<discovery_chain>, discovery_chain_route,
      {.summary = "Compile a discovery chain with overrides", .acl = "service:read",
       .query = "@blocking @cached compile-dc", .body = "DiscoveryChainOverrides",
       .response = "DiscoveryChainResponse"}},
-    {section::config_entries, GET, "/v1/exported-services", serve<exported_services>,
+    {section::config_entries, "GET /v1/exported-services", serve<exported_services>,
      {.summary = "List exported services", .acl = "mesh:read", .query = "@blocking", .response = "ResolvedExport[]"}},
-    {section::catalog, GET, "/v1/catalog/gateway-services/{gateway}", serve<gateway_services>,
+    {section::catalog, "GET /v1/catalog/gateway-services/{gateway}", serve<gateway_services>,
      {.summary = "List the services behind a gateway", .acl = "service:read on the gateway; filtered by service:read",
       .query = "@blocking", .response = "GatewayService[]"}},
-    {section::internal, GET, "/v1/internal/ui/gateway-services-nodes/{gateway}", serve<gateway_service_summaries>,
+    {section::internal, "GET /v1/internal/ui/gateway-services-nodes/{gateway}", serve<gateway_service_summaries>,
      {.summary = "Summarize the services behind a gateway",
       .acl = "service:read on the gateway; filtered by service:read", .query = "@blocking",
       .response = "GatewayServiceSummary[]"}},
-    {section::config_entries, PUT, "/v1/config", serve<config_entry_set>, config_entry_route,
+    {section::config_entries, "PUT /v1/config", serve<config_entry_set>, config_entry_route,
      {.summary = "Create or replace a config entry", .acl = "by kind: service:write, intention:write or mesh:write",
       .query = "dc cas", .body = "ConfigEntry", .response = "boolean", .returns = "false if ?cas failed."}},
-    {section::config_entries, GET, "/v1/config/{kind}", read_config_path,
+    {section::config_entries, "GET /v1/config/{kind}", read_config_path,
      {.summary = "List the config entries of a kind", .acl = "filtered as for reading one", .query = "@blocking filter",
       .response = "ConfigEntry[]"}},
-    {section::config_entries, GET, "/v1/config/{kind}/{name}", read_config_path,
+    {section::config_entries, "GET /v1/config/{kind}/{name}", read_config_path,
      {.summary = "Read a config entry", .acl = "by kind: service:read, intention:read, mesh:read or none",
       .query = "@blocking primary", .response = "ConfigEntry"}},
-    {section::config_entries, DELETE, "/v1/config/{kind}/{name}", serve<config_entry_delete>, small_config_entry_route,
+    {section::config_entries, "DELETE /v1/config/{kind}/{name}", serve<config_entry_delete>, small_config_entry_route,
      {.summary = "Delete a config entry", .acl = "by kind: service:write, intention:write or mesh:write",
       .query = "dc cas", .response = "boolean|object",
       .returns = "An empty object, or with ?cas whether it was deleted."}},

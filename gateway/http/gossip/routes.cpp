@@ -1,7 +1,8 @@
 // The routes of this folder's endpoints.
 #include "gateway/http/gossip/event.hpp"
 #include "gateway/http/gossip/pool.hpp"
-#include "gateway/http/route_table.hpp"
+#include "gateway/http/operation.hpp"
+#include "gateway/http/serve.hpp"
 
 namespace troupe::gateway::routing {
 
@@ -9,26 +10,26 @@ namespace {
 
 // clang-format off
 constexpr operation gossip_operations[] = {
-    {section::agent, PUT, "/v1/agent/join/{address}", serve<agent_join>, plain_route,
+    {section::agent, "PUT /v1/agent/join/{address}", serve<agent_join>, plain_route,
      {.summary = "Join another agent", .acl = "agent:write", .query = "wan"}},
-    {section::agent, PUT, "/v1/agent/force-leave/{node}", serve<agent_force_leave>, plain_route,
+    {section::agent, "PUT /v1/agent/force-leave/{node}", serve<agent_force_leave>, plain_route,
      {.summary = "Mark a failed member as left", .acl = "operator:write", .query = "prune wan"}},
-    {section::events, PUT, "/v1/event/fire/{name}", serve<event_fire>, plain_route,
+    {section::events, "PUT /v1/event/fire/{name}", serve<event_fire>, plain_route,
      {.summary = "Fire a user event", .acl = "event:write", .query = "dc node/event service/event tag/event",
       .optional_body = "application/octet-stream", .response = "AgentEvent"}},
-    {section::events, GET, "/v1/event/list", serve<event_list>,
+    {section::events, "GET /v1/event/list", serve<event_list>,
      {.summary = "List the recent events that this agent received", .acl = "filtered by event:read",
       .query = "index wait name/event", .response = "AgentEvent[]", .headers = "X-Consul-Index"}},
-    {section::operator_, GET, "/v1/operator/keyring", serve<keyring_list>,
+    {section::operator_, "GET /v1/operator/keyring", serve<keyring_list>,
      {.summary = "List gossip encryption keys", .acl = "keyring:read", .query = "relay-factor local-only",
       .response = "PoolKeyring[]"}},
-    {section::operator_, POST, "/v1/operator/keyring", serve<keyring_install>, plain_route,
+    {section::operator_, "POST /v1/operator/keyring", serve<keyring_install>, plain_route,
      {.summary = "Install a gossip encryption key", .acl = "keyring:write", .query = "relay-factor",
       .body = "KeyringBody"}},
-    {section::operator_, PUT, "/v1/operator/keyring", serve<keyring_use>, plain_route,
+    {section::operator_, "PUT /v1/operator/keyring", serve<keyring_use>, plain_route,
      {.summary = "Make a gossip encryption key the primary", .acl = "keyring:write", .query = "relay-factor",
       .body = "KeyringBody"}},
-    {section::operator_, DELETE, "/v1/operator/keyring", serve<keyring_remove>, plain_route,
+    {section::operator_, "DELETE /v1/operator/keyring", serve<keyring_remove>, plain_route,
      {.summary = "Remove a gossip encryption key", .acl = "keyring:write", .query = "relay-factor",
       .body = "KeyringBody"}},
 };

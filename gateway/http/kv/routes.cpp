@@ -2,7 +2,8 @@
 #include "gateway/http/kv/kv.hpp"
 #include "gateway/http/kv/kv_history.hpp"
 #include "gateway/http/kv/kv_quota.hpp"
-#include "gateway/http/route_table.hpp"
+#include "gateway/http/operation.hpp"
+#include "gateway/http/serve.hpp"
 
 namespace troupe::gateway::routing {
 
@@ -42,20 +43,20 @@ constexpr route_traits kv_apply_route{body_kind::stored, admit_as::method, kv_ap
 
 // clang-format off
 constexpr operation kv_operations[] = {
-    {section::kv, GET, "/v1/kv/{key}", read_kv,
+    {section::kv, "GET /v1/kv/{key}", read_kv,
      {.summary = "Read a key, or list keys",
       .acl = "key:read; lists are filtered by it, and need key:list with acl.enable_key_list_policy",
       .query = "@blocking @paged recurse keys raw separator session stream url-encoded exact-name",
       .response = "KvEntry[]|string[] text/plain", .returns = "Entries; names with ?keys; the value with ?raw.",
       .statuses = {{{404, "No such key."}}}}},
-    {section::kv, PUT, "/v1/kv/{key}", serve<kv_write>, kv_value_route,
+    {section::kv, "PUT /v1/kv/{key}", serve<kv_write>, kv_value_route,
      {.summary = "Write a key, or acquire or release its lock", .acl = "key:write",
       .query = "dc flags cas acquire release ttl exact-name", .optional_body = "application/octet-stream",
       .response = "boolean", .returns = "false if ?cas, ?acquire or ?release failed."}},
-    {section::kv, DELETE, "/v1/kv/{key}", serve<kv_delete>, kv_value_route,
+    {section::kv, "DELETE /v1/kv/{key}", serve<kv_delete>, kv_value_route,
      {.summary = "Delete a key or a prefix", .acl = "key:write, with ?recurse on every key under the prefix",
       .query = "dc recurse cas exact-name", .response = "boolean", .returns = "false if ?cas failed."}},
-    {section::kv, PUT, "/v1/kv-apply", change_kv, kv_apply_route,
+    {section::kv, "PUT /v1/kv-apply", change_kv, kv_apply_route,
      {.summary = "Change many keys atomically",
       .description = "Writes the entries that differ, and with Prune deletes the other keys under the prefix. Keys "
                      "are whole names. With the Digest of a dry run, it fails unless it would do the same.",
@@ -64,7 +65,7 @@ constexpr operation kv_operations[] = {
       .response = "KvPlan",
       .statuses = {{{409, "Nothing was written. X-Troupe-Error-Reason is concurrent_change, key_locked, "
                           "would_empty_prefix or upgrade_not_finalized."}}}}},
-    {section::kv, PUT, "/v1/kv-history/rollback", change_kv, plain_route,
+    {section::kv, "PUT /v1/kv-history/rollback", change_kv, plain_route,
      {.summary = "Restore a key or prefix as it was at an index",
       .description = "One new, atomic change. The body may have Message, Force and Digest.",
       .acl = "key:write on the key, or on every key under the prefix",
@@ -72,44 +73,44 @@ constexpr operation kv_operations[] = {
       .optional_body = "KvApply", .response = "KvPlan",
       .statuses = {{{409, "Nothing was written. X-Troupe-Error-Reason is not_tracked, history_gone, or as for PUT "
                           "/v1/kv-apply."}}}}},
-    {section::kv, GET, "/v1/kv-history/tracked", serve<kv_trackings_read>,
+    {section::kv, "GET /v1/kv-history/tracked", serve<kv_trackings_read>,
      {.summary = "List the prefixes that have a history", .acl = "filtered by key:read on the prefix",
       .query = "@blocking", .response = "KvTracking[]"}},
-    {section::kv, PUT, "/v1/kv-history/tracked", serve<kv_track>, plain_route,
+    {section::kv, "PUT /v1/kv-history/tracked", serve<kv_track>, plain_route,
      {.summary = "Keep the history of a prefix, or change its limits",
       .acl = "operator:write, and key:write on every key under the prefix",
       .query = "dc prefix/tracked! max-age max-bytes", .refuses_other_parameters = true, .response = "boolean"}},
-    {section::kv, DELETE, "/v1/kv-history/tracked", serve<kv_untrack>, plain_route,
+    {section::kv, "DELETE /v1/kv-history/tracked", serve<kv_untrack>, plain_route,
      {.summary = "Delete the history of a prefix, and keep no more",
       .acl = "operator:write, and key:write on every key under the prefix", .query = "dc prefix/tracked!",
       .refuses_other_parameters = true, .response = "boolean"}},
-    {section::kv, GET, "/v1/kv-history/changes", serve<kv_changes_read>,
+    {section::kv, "GET /v1/kv-history/changes", serve<kv_changes_read>,
      {.summary = "List the changes of a key or prefix, the newest first",
       .description = "A page has 100 changes by default, and at most 1,000. Keys lists the first 100 of KeyCount.",
       .acl = "key:read on the key or prefix, or key:list on a prefix with acl.enable_key_list_policy; filtered by "
              "key:read", .query = "@blocking @paged key/history prefix/history", .response = "KvHistory",
       .statuses = {{{409, "X-Troupe-Error-Reason is not_tracked or history_gone."}}}}},
-    {section::kv, DELETE, "/v1/kv-history/changes", serve<kv_purge>, plain_route,
+    {section::kv, "DELETE /v1/kv-history/changes", serve<kv_purge>, plain_route,
      {.summary = "Purge the history of a prefix", .acl = "operator:write, and key:write on every key under the prefix",
       .query = "dc prefix/tracked! before", .refuses_other_parameters = true, .response = "boolean"}},
-    {section::kv, GET, "/v1/kv-history/diff", serve<kv_diff_read>,
+    {section::kv, "GET /v1/kv-history/diff", serve<kv_diff_read>,
      {.summary = "Compare a key or prefix at two indexes",
       .acl = "key:read on the key or prefix, or key:list on a prefix with acl.enable_key_list_policy; filtered by "
              "key:read", .query = "@blocking key/history prefix/history from! to/diff", .response = "KvDifference[]",
       .statuses = {{{409, "X-Troupe-Error-Reason is not_tracked or history_gone."}}}}},
-    {section::kv, GET, "/v1/kv-history/values", serve<kv_values_read>,
+    {section::kv, "GET /v1/kv-history/values", serve<kv_values_read>,
      {.summary = "Read a key or prefix as it was at an index",
       .acl = "key:read on the key or prefix, or key:list on a prefix with acl.enable_key_list_policy; filtered by "
              "key:read", .query = "@blocking key/history prefix/history at!", .response = "KvPastEntry[]",
       .statuses = {{{409, "X-Troupe-Error-Reason is not_tracked or history_gone."}}}}},
-    {section::kv, GET, "/v1/kv-quota", serve<kv_quotas_read>,
+    {section::kv, "GET /v1/kv-quota", serve<kv_quotas_read>,
      {.summary = "List the quotas of prefixes, with their usage",
       .acl = "filtered by operator:read, or key:read on the prefix", .query = "@blocking", .response = "KvQuota[]"}},
-    {section::kv, PUT, "/v1/kv-quota", serve<kv_quota_write>, plain_route,
+    {section::kv, "PUT /v1/kv-quota", serve<kv_quota_write>, plain_route,
      {.summary = "Set the quota of a prefix", .description = "A limit that is omitted stays as it is.",
       .acl = "operator:write", .query = "dc prefix/tracked! max-bytes/quota max-keys", .refuses_other_parameters = true,
       .response = "boolean"}},
-    {section::kv, DELETE, "/v1/kv-quota", serve<kv_quota_delete>, plain_route,
+    {section::kv, "DELETE /v1/kv-quota", serve<kv_quota_delete>, plain_route,
      {.summary = "Delete the quota of a prefix", .description = "Returns false if it had none.",
       .acl = "operator:write", .query = "dc prefix/tracked!", .refuses_other_parameters = true, .response = "boolean"}},
 };

@@ -1,6 +1,7 @@
 // The routes of this folder's endpoints.
+#include "gateway/http/operation.hpp"
 #include "gateway/http/prepared_query/query.hpp"
-#include "gateway/http/route_table.hpp"
+#include "gateway/http/serve.hpp"
 
 namespace troupe::gateway::routing {
 
@@ -37,26 +38,26 @@ constexpr route_traits one_prepared_query_route = [] {
 
 // clang-format off
 constexpr operation prepared_query_operations[] = {
-    {section::prepared_queries, GET, "/v1/query", serve<query_list>,
+    {section::prepared_queries, "GET /v1/query", serve<query_list>,
      {.summary = "List prepared queries", .acl = "filtered by query:read", .query = "@blocking",
       .response = "PreparedQuery[]"}},
-    {section::prepared_queries, POST, "/v1/query", serve<query_create>, stored_prepared_query_route,
+    {section::prepared_queries, "POST /v1/query", serve<query_create>, stored_prepared_query_route,
      {.summary = "Create a prepared query", .acl = "query:write for a named query or a template", .query = "dc",
       .body = "PreparedQuery", .response = "CreatedID"}},
-    {section::prepared_queries, GET, "/v1/query/{id}", read_query_path,
+    {section::prepared_queries, "GET /v1/query/{id}", read_query_path,
      {.summary = "Read a prepared query", .acl = "query:read for a named query or a template", .query = "@blocking",
       .response = "PreparedQuery[]"}},
-    {section::prepared_queries, GET, "/v1/query/{id}/execute", read_query_path,
+    {section::prepared_queries, "GET /v1/query/{id}/execute", read_query_path,
      {.summary = "Execute a prepared query, by ID or name",
       .acl = "filtered by node:read and service:read of the query's token, or else the caller's",
       .query = "@read @failover @merged near limit connect cached/ignored", .response = "QueryExecution"}},
-    {section::prepared_queries, GET, "/v1/query/{id}/explain", read_query_path,
+    {section::prepared_queries, "GET /v1/query/{id}/explain", read_query_path,
      {.summary = "Render the query that a name resolves to", .acl = "query:read", .query = "@read",
       .response = "QueryExplanation"}},
-    {section::prepared_queries, PUT, "/v1/query/{id}", write_query_path<query_update>, one_prepared_query_route,
+    {section::prepared_queries, "PUT /v1/query/{id}", write_query_path<query_update>, one_prepared_query_route,
      {.summary = "Replace a prepared query", .acl = "query:write on the old and the new name", .query = "dc",
       .body = "PreparedQuery"}},
-    {section::prepared_queries, DELETE, "/v1/query/{id}", write_query_path<query_delete>, one_prepared_query_route,
+    {section::prepared_queries, "DELETE /v1/query/{id}", write_query_path<query_delete>, one_prepared_query_route,
      {.summary = "Delete a prepared query", .acl = "query:write for a named query or a template", .query = "dc"}},
 };
 

@@ -2,8 +2,9 @@
 // /v1/agent/connect/xds: the state of the xDS streams.
 #include <string>
 
+#include "gateway/http/operation.hpp"
 #include "gateway/http/proxy_config/serve_diagnosis.hpp"
-#include "gateway/http/route_table.hpp"
+#include "gateway/http/serve.hpp"
 #include "messages/limit_reached.hpp"
 #include "messages/mesh/proxy_config.pb.h"
 #include "messages/mesh/xds_status.pb.h"
@@ -97,18 +98,18 @@ constexpr route_traits stored_proxy_config_route{body_kind::stored, admit_as::me
 
 // clang-format off
 constexpr operation proxy_config_operations[] = {
-    {section::service_mesh, POST, "/v1/agent/connect/proxy", serve<posted_proxy_config>, stored_proxy_config_route,
+    {section::service_mesh, "POST /v1/agent/connect/proxy", serve<posted_proxy_config>, stored_proxy_config_route,
      {.summary = "Compute the configuration of an unregistered proxy",
       .acl = "service:write on the proxy's destination", .query = "patch running version wait", .body = "NodeService",
       .response = "ProxyConfig"}},
-    {section::service_mesh, GET, "/v1/agent/connect/proxy/{id}", serve<local_proxy_config>,
+    {section::service_mesh, "GET /v1/agent/connect/proxy/{id}", serve<local_proxy_config>,
      {.summary = "Read a local proxy's configuration, with its private key",
       .acl = "service:write on the proxy's destination", .query = "inspect patch running transparent version wait",
       .response = "ProxyConfig"}},
-    {section::service_mesh, GET, "/v1/agent/connect/xds", serve<xds_status_endpoint>,
+    {section::service_mesh, "GET /v1/agent/connect/xds", serve<xds_status_endpoint>,
      {.summary = "List this agent's xDS streams", .acl = "Filtered by service:read", .query = "proxy",
       .response = "XdsStreamStatus[]"}},
-    {section::internal, GET, "/v1/internal/ui/proxy-diagnosis/{id}", serve_proxy_diagnosis,
+    {section::internal, "GET /v1/internal/ui/proxy-diagnosis/{id}", serve_proxy_diagnosis,
      {.summary = "Run the checks of `troubleshoot proxy`",
       .description = "Result is ok, note, FAILED or NOT RUN. The agent opens no test connections. For a sidecar on "
                      "another node it checks only upstreams and peerings. Checks that remain after 20 s or 16 MiB of "

@@ -1,5 +1,6 @@
 // The routes of this folder's endpoints.
-#include "gateway/http/route_table.hpp"
+#include "gateway/http/operation.hpp"
+#include "gateway/http/serve.hpp"
 #include "gateway/http/txn/txn.hpp"
 
 namespace troupe::gateway::routing {
@@ -37,7 +38,7 @@ constexpr route_traits transaction_route{body_kind::transaction, admit_as::metho
 
 // clang-format off
 constexpr operation txn_operations[] = {
-    {section::kv, PUT, "/v1/txn", run_txn, transaction_route,
+    {section::kv, "PUT /v1/txn", run_txn, transaction_route,
      {.summary = "Run KV and catalog operations atomically", .acl = "that of each operation", .query = "@read",
       .body = "TxnOp[]", .response = "TxnResponse",
       .statuses = {{{409, "Rolled back; Errors has the causes.", "TxnResponse"}}}}},
