@@ -147,7 +147,7 @@ def test_a_second_datacenter_federates_in_two_commands(agents, tmp_path, primary
 def test_bad_requests_for_a_federation_token_create_nothing(tmp_path, primary):
     primary.wait_until_serving(primary.first)
     for words, cause in (
-        ([], "name of the secondary"),
+        ([], "missing DATACENTER"),
         (["DC1"], "must differ from the primary"),
         (["dc 2"], "only lowercase letters"),
         (["-uses=2", "dc2"], "-uses must be 1"),
