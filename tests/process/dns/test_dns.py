@@ -37,6 +37,7 @@ def start(agents):
         running = agents(*flags, config=config, port=config["ports"]["http"])
         running.dns_port = port
         wait_for(lambda: "n1" in running.get("/v1/catalog/nodes").text, what="the node in the catalog")
+        wait_for(lambda: "agent running!" in running.log_text(), what="the DNS listener, which starts after HTTP")
         return running
 
     return begin

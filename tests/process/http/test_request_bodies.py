@@ -184,7 +184,7 @@ def test_a_slow_filter_stops_at_its_deadline_and_when_its_client_is_gone():
     slow = " or ".join(f"Notes matches `a[ab]{{{900 + n}}}c`" for n in range(40))
     notes = "".join(random.Random(1).choices("ab", k=4000))
     checks = [{"id": f"c{n}", "name": "c", "notes": notes, "ttl": "1h"} for n in range(300)]
-    with observed_agent(checks=checks, performance={"rpc_hold_timeout": "2s"}) as made:
+    with observed_agent(checks=checks, performance={"rpc_hold_timeout": "5s"}) as made:
         wait_for(lambda: len(made.get("/v1/health/state/any").json()) > len(checks), seconds=30)
         path = filtered("/v1/health/state/any", slow)
         with counting(made) as limits:

@@ -47,7 +47,13 @@ def federation():
 
         config = {"primary_datacenter": "dc1", "telemetry": {"prometheus_retention_time": "1h"}}
         one = wait_for_ca(site(start, "dc1").server(config=config))
-        yield one, wait_for_ca(site(start, "dc2").server(f"-retry-join-wan={wan_address(one)}", config=config))
+        two = wait_for_ca(site(start, "dc2").server(f"-retry-join-wan={wan_address(one)}", config=config))
+        wait_for(
+            lambda: len({each.get("/v1/agent/connect/ca/roots").json()["TrustDomain"] for each in (one, two)}) == 1,
+            seconds=60,
+            what="the primary's trust domain in dc2",
+        )
+        yield one, two
 
 
 @pytest.fixture
