@@ -182,7 +182,7 @@ def test_other_commands_and_errors(image, net):
     cases = [
         (["version"], {}, 0, "Revision troupe-"),
         (["consul", "--version"], {}, 0, "Revision troupe-"),
-        (["watch"], {}, 1, "-type"),
+        (["watch"], {}, 1, "Watch type must be specified"),
         (["sh", "-c", "echo 'a  b'; exit 7"], {}, 7, "a  b"),
         (["sh", "-c", "troupe-healthcheck"], {}, 0, "no agent"),
         (["cat", "/consul/config/local.json"], {"CONSUL_LOCAL_CONFIG": '{"a": 1}', "volumes": config}, 0, '{"a": 1}'),
