@@ -15,7 +15,7 @@ namespace troupe::storage {
 // 3: other indexes, see state_migration.hpp.
 // 4: as 3, at feature level 8. 0.11.0 would apply later commands differently.
 // 5: with the tables of KV history, at feature level 9.
-// 6: with the table of quotas, at feature level 10.
+// 6: with the tables of quotas, watches and shadows, at feature level 10.
 inline constexpr std::uint64_t state_format = 6;
 // A state keeps this format until it needs the next, so that an upgrade can be rolled back.
 inline constexpr std::uint64_t compatible_state_format = 3;

@@ -35,6 +35,9 @@ class acl_view {
   bool may_read(resource of, std::string_view name) const {
     return who_ == nullptr || who_->may.allow(of, name, access::read);
   }
+  bool may_write(resource of, std::string_view name) const {
+    return who_ == nullptr || who_->may.allow(of, name, access::write);
+  }
   // True if rows under the prefix need no individual check.
   bool may_read_all(resource of, std::string_view prefix = {}) const {
     return who_ == nullptr || who_->may.may_under(of, prefix, access::read);

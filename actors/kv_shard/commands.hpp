@@ -26,6 +26,13 @@ struct command_rule<m::KvApply> {
 };
 
 template <>
+struct command_rule<m::KvResolve> {
+  static m::result<void> validate(m::KvResolve& command, const router::settling& here);
+  static m::result<void> permit(const m::KvResolve& command, const m::RequestContext& context,
+                                const asking& who);
+};
+
+template <>
 struct command_rule<m::KvTrackingWrite> {
   static m::result<void> validate(m::KvTrackingWrite& command, const router::settling& here);
   static m::result<void> permit(const m::KvTrackingWrite& command, const m::RequestContext& context,

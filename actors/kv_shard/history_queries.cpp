@@ -2,8 +2,10 @@
 
 #include "actors/blocking_query/acl_view.hpp"
 #include "actors/kv_shard/requests.hpp"
+#include "storage/kv_history/held_keys.hpp"
 #include "storage/kv_history/plan_change.hpp"
 #include "storage/kv_history/read_history.hpp"
+#include "storage/kv_history/review_rows.hpp"
 #include "storage/kv_history/tables.hpp"
 #include "storage/meta.hpp"
 #include "storage/read_indexes.hpp"
@@ -33,12 +35,18 @@ m::result<void> read_history(const read_transaction& txn, const m::KvValuesQuery
   return storage::read_kv_values(txn, request, visible_keys(view), out);
 }
 
-// Its caller may write every key of the plan.
+// Its caller may read every key of the plan.
 m::result<void> read_history(const read_transaction& txn, const m::KvPlanQuery& request,
-                             acl_view& /*view*/, m::KvPlan& out) {
+                             acl_view& view, m::KvPlan& out) {
   const auto& change = request.change();
   if (!txn.spend(static_cast<std::size_t>(change.entries_size())))
     return {};  // it runs again on a worker thread
+  const auto& scope = change.scope();
+  out.set_can_undo(storage::has_kv_review(txn));
+  out.set_can_record_watch(out.can_undo() && view.may_write(resource::key, scope.name()));
+  if (auto watch = storage::read_watch(txn, scope, change.now());
+      watch && view.may_read(resource::key, scope.name()))
+    *out.mutable_watch() = *std::move(watch);
   return storage::plan_kv_change(txn, change, storage::shown_index(txn), out);
 }
 

@@ -2,6 +2,7 @@
 #include "actors/kv_shard/commands.hpp"
 #include "actors/kv_shard/requests.hpp"
 #include "actors/rpc/router/settling.hpp"
+#include "messages/kv/key_rules.hpp"
 #include "messages/kv/kv_change.hpp"
 
 namespace troupe::actors {
@@ -9,12 +10,33 @@ namespace troupe::actors {
 namespace {
 
 // Also for keys that do not exist yet, so the decision cannot be outdated when the write commits.
-m::result<void> authorize_whole_prefix(const caller& who, const std::string& prefix) {
-  if (who.may.allow_under(resource::key, prefix, access::write))
+m::result<void> authorize_scope(const caller& who, const m::KvScope& scope, access needed) {
+  if (!scope.is_prefix())
+    return authorize(who, resource::key, scope.name(), needed);
+  if (who.may.allow_under(resource::key, scope.name(), needed))
     return {};
-  auto why = denied(who, resource::key, prefix, access::write);
+  auto why = denied(who, resource::key, scope.name(), needed);
   why.detail += ", or on a key under it";
   return why;
+}
+
+m::result<void> authorize_change(const asking& who, const m::KvApply& change, access needed) {
+  const auto& scope = change.scope();
+  if (change.has_watch() || change.entries().empty()) {
+    if (auto allowed = authorize(who.by, resource::key, scope.name(), needed); !allowed)
+      return allowed;
+  }
+  if (change.prune() || m::is_rollback(change)) {
+    // The plan names keys that the caller has not.
+    auto allowed = authorize_scope(who.by, scope, needed);
+    return allowed ? permit_history_read(scope, who) : allowed;
+  }
+  // Equal keys too: the plan would reveal that they are equal.
+  for (const auto& entry : change.entries()) {
+    if (auto allowed = authorize(who.by, resource::key, entry.key(), needed); !allowed)
+      return allowed;
+  }
+  return {};
 }
 
 }  // namespace
@@ -28,17 +50,21 @@ m::result<void> command_rule<m::KvApply>::validate(m::KvApply& command,
 m::result<void> command_rule<m::KvApply>::permit(const m::KvApply& command,
                                                  const m::RequestContext& /*context*/,
                                                  const asking& who) {
-  const auto& scope = command.scope();
-  if (scope.is_prefix() && (command.prune() || command.rollback_to() != 0))
-    return authorize_whole_prefix(who.by, scope.name());
-  if (command.entries().empty())
-    return authorize(who.by, resource::key, scope.name(), access::write);
-  // Equal keys too: the plan would reveal that they are equal.
-  for (const auto& entry : command.entries()) {
-    if (auto allowed = authorize(who.by, resource::key, entry.key(), access::write); !allowed)
-      return allowed;
-  }
-  return {};
+  return authorize_change(who, command, access::write);
+}
+
+m::result<void> command_rule<m::KvResolve>::validate(m::KvResolve& command,
+                                                     const router::settling& /*here*/) {
+  return m::check_kv_key(command.scope().name(), command.scope().is_prefix());
+}
+
+// Whoever could record a watch can end it.
+m::result<void> command_rule<m::KvResolve>::permit(const m::KvResolve& command,
+                                                   const m::RequestContext& /*context*/,
+                                                   const asking& who) {
+  return command.change() != 0
+             ? authorize(who.by, resource::key, command.scope().name(), access::write)
+             : authorize_scope(who.by, command.scope(), access::write);
 }
 
 m::result<void> command_rule<m::KvTrackingWrite>::validate(m::KvTrackingWrite& command,
@@ -52,7 +78,10 @@ m::result<void> command_rule<m::KvTrackingWrite>::permit(const m::KvTrackingWrit
                                                          const asking& who) {
   if (auto allowed = authorize(who.by, resource::operator_, {}, access::write); !allowed)
     return allowed;
-  return authorize_whole_prefix(who.by, command.prefix());
+  m::KvScope scope;
+  scope.set_is_prefix(command.verb() != m::KvTrackingWrite::PURGE_KEY);
+  scope.set_name(scope.is_prefix() ? command.prefix() : command.key());
+  return authorize_scope(who.by, scope, access::write);
 }
 
 early_response<m::KvPlan> rule<m::KvPlanQuery>::settle(m::KvPlanQuery& request,
@@ -68,7 +97,7 @@ bool rule<m::KvPlanQuery>::settles_slowly(const m::KvPlanQuery& request) {
 }
 
 m::result<void> rule<m::KvPlanQuery>::permit(const m::KvPlanQuery& request, const asking& who) {
-  return command_rule<m::KvApply>::permit(request.change(), request.context(), who);
+  return authorize_change(who, request.change(), access::read);
 }
 
 // Without it, an empty history would not tell a denial from a prefix that has not changed.

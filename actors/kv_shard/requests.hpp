@@ -50,12 +50,13 @@ struct rule<m::KvNewsQuery> : answered<m::KvNews, answerer::kv_shard> {
   static bool varies_by_caller(const m::KvNewsQuery& request) { return !request.is_one_key(); }
 };
 
-// A dry run is refused whenever the write would be.
+// A dry run needs read access where the write needs write access.
 template <>
 struct rule<m::KvPlanQuery> : answered<m::KvPlan, answerer::kv_shard> {
   static early_response<answer> settle(m::KvPlanQuery& request, const router::settling& here);
   static bool settles_slowly(const m::KvPlanQuery& request);
   static m::result<void> permit(const m::KvPlanQuery& request, const asking& who);
+  static bool varies_by_caller(const m::KvPlanQuery& /*request*/) { return true; }
 };
 
 m::result<void> permit_history_read(const m::KvScope& scope, const asking& who);

@@ -65,6 +65,11 @@ constexpr kind kinds[] = {
      "See troubleshooting.md#a-disk-is-full."},
     {"kv_quota", everyone, "Writes that would exceed it are refused",
      "Delete keys, or raise it with `troupe kv quota{} -bytes=SIZE -keys=N`."},
+    {"kv_watch", everyone, "The change may have harmed a service, and is still in effect",
+     "Run its `troupe kv apply` again, undo it with `troupe kv rollback`, or keep it with `troupe "
+     "kv accept{}`."},
+    {"kv_shadow", everyone, "They ignore later changes in the source datacenter",
+     "Replicate them again with `troupe kv revert{0}`, or keep them with `troupe kv accept{0}`."},
     {"instance_quota", catalog, "Instances beyond the limit are not registered in the catalog",
      "Look for leaked instances with `troupe catalog instances -service{}`, or raise "
      "limits.instances_per_service on the servers."},
@@ -299,7 +304,7 @@ bool is_visible(const m::Problem& problem, const may_read& may) {
   if (((rule == operators || rule == agent_log) && !may(resource::operator_, {})) ||
       (rule == peering && !may(resource::peering, {})))
     return false;
-  if (problem.kind() == "kv_quota")
+  if (problem.kind().starts_with("kv_"))
     return may(resource::operator_, {}) || may(resource::key, problem.subject());
   if (problem.kind() == "traffic" && !may(resource::intention, problem.service()))
     return false;

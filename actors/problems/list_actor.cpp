@@ -10,6 +10,7 @@
 
 #include "actors/problems/announcer.hpp"
 #include "actors/problems/check_reader.hpp"
+#include "actors/problems/kv_change_reader.hpp"
 #include "actors/problems/lost_services.hpp"
 #include "actors/problems/problem_list.hpp"
 #include "actors/problems/quota_reader.hpp"
@@ -118,6 +119,7 @@ class list_state : public actor_state<problem_list_actor> {
     if (const auto txn = storage::read_transaction::open(*node_.state)) {
       reader_.follow(*txn, now.wall);
       is_changed_ |= quotas_.update(*txn, node_.leads->space(), now.steady, now.wall);
+      is_changed_ |= kv_changes_.update(*txn, now.steady, now.wall);
     }
     const auto began = thread_cpu_time();
     const bool may_read_state = now.steady >= rests_until_;
@@ -185,6 +187,7 @@ class list_state : public actor_state<problem_list_actor> {
     auto found = group_checks(checks_, may, reads_all(who, resource::node));
     auto others = lost_.apply(monitored_);
     std::ranges::copy(stalled_syncs_, std::back_inserter(others));
+    std::ranges::copy(kv_changes_.problems(), std::back_inserter(others));
     const auto may_read_prefix = [&](std::string_view prefix) {
       return !who || who->may.allow_under(resource::key, prefix, access::read);
     };
@@ -222,6 +225,7 @@ class list_state : public actor_state<problem_list_actor> {
   sync_heartbeats syncs_;
   problem_set stalled_syncs_;
   quota_reader quotas_;
+  kv_change_reader kv_changes_;
   lost_services lost_;
   bool has_new_reports_ = false;  // since lost_ was updated
   check_reader reader_;

@@ -165,4 +165,17 @@ void merge_list(const m::ProblemList& from, m::ProblemList& into) {
   order_and_limit(into);
 }
 
+bool replace_problems(problem_set& known, problem_set found, unix_time now) {
+  bool has_changed = found.size() != known.size();
+  std::ranges::sort(found, {}, &m::Problem::id);
+  for (auto& each : found) {
+    const auto old = std::ranges::lower_bound(known, each.id(), {}, &m::Problem::id);
+    const bool lasts = old != known.end() && old->id() == each.id();
+    each.set_since(lasts ? old->since() : now.count());
+    has_changed = has_changed || !lasts || old->SerializeAsString() != each.SerializeAsString();
+  }
+  known = std::move(found);
+  return has_changed;
+}
+
 }  // namespace troupe::actors::problems

@@ -46,4 +46,7 @@ m::ProblemList make_list(problem_set causes, const m::ProblemSource& source);
 // Adds another datacenter's list.
 void merge_list(const m::ProblemList& from, m::ProblemList& into);
 
+// Each problem that lasts keeps its start time, and the others start now. True: any has changed.
+bool replace_problems(problem_set& known, problem_set found, unix_time now);
+
 }  // namespace troupe::actors::problems

@@ -6,6 +6,7 @@
 
 #include <fmt/format.h>
 
+#include "actors/problems/problem_list.hpp"
 #include "messages/text/byte_size.hpp"
 #include "messages/text/utf8.hpp"
 #include "storage/catalog/catalog_counts.hpp"
@@ -138,16 +139,7 @@ bool quota_reader::update(const storage::read_transaction& txn, const state_spac
   }
   if (txn.failed())
     return false;
-  std::ranges::sort(found, {}, &m::Problem::id);
-  for (auto& each : found) {
-    const auto known = std::ranges::lower_bound(found_, each.id(), {}, &m::Problem::id);
-    const bool lasts = known != found_.end() && known->id() == each.id();
-    each.set_since(lasts ? known->since() : wall.count());
-    has_changed = has_changed || !lasts || known->SerializeAsString() != each.SerializeAsString();
-  }
-  has_changed = has_changed || found.size() != found_.size();
-  found_ = std::move(found);
-  return has_changed;
+  return replace_problems(found_, std::move(found), wall) || has_changed;
 }
 
 bool quota_reader::update_prefixes(const storage::read_transaction& txn, std::uint64_t state_bytes,

@@ -90,6 +90,7 @@ sample_metric* raft_metrics::time_of(const messages::Command& command) const {
   switch (command.kind_case()) {
     case kind::kKv:
     case kind::kKvApply:
+    case kind::kLevel10KvApply:
       return &kv_;
     case kind::kTxn:
     case kind::kNewerTxn:

@@ -25,7 +25,8 @@ inline constexpr std::string_view session = "session";          // ended
 // pending, establishing, active, failing, deleting, terminated, removed
 inline constexpr std::string_view peering = "peering";
 inline constexpr std::string_view tag = "tag";  // one that a check owns: set, unset, removed
-// Of tracked keys: one of kv_change_kinds; tracked, untracked, purged. `name` is a key or a folder.
+// Of tracked keys: one of kv_change_kinds; tracked, untracked, purged, accepted, reverted. `name`
+// is a key or a folder.
 inline constexpr std::string_view kv = "kv";
 
 inline constexpr std::array all = {check,   member,  leader, server, maintenance,

@@ -21,8 +21,10 @@ namespace troupe::messages {
 //      declares it (storage/*/commands.hpp, tables.hpp, messages/config_entry/kinds/)
 //   8: whatever declares it
 //   9: Command.kv_apply, kv_tracking, kv_history_trim and author; the tables of KV history
-//  10: Command.kv_quota and its table; history leaves out the delete of a very large tree
+//  10: Command.kv_quota and its table; history leaves out the delete of a very large tree;
+//      Command.level_10_kv_apply and kv_resolve, and their tables
 inline constexpr unsigned latest_feature_level =
-    std::max({session_check_feature_level, kv_history_feature_level, quota_feature_level});
+    std::max({session_check_feature_level, kv_history_feature_level, quota_feature_level,
+              kv_review_feature_level});
 
 }  // namespace troupe::messages

@@ -6,6 +6,8 @@
 namespace troupe::messages {
 
 inline constexpr unsigned kv_history_feature_level = 9;
+// Watches, shadows, undo, the purge of one key, and the rules for keys that a session holds.
+inline constexpr unsigned kv_review_feature_level = 10;
 
 namespace reasons {
 

@@ -1,5 +1,6 @@
 #include "messages/kv/kv_change.hpp"
 
+#include <algorithm>
 #include <unordered_set>
 
 #include <fmt/core.h>
@@ -37,7 +38,31 @@ result<void> check_change_size(const KvApply& change) {
   return {};
 }
 
+result<void> check_watch(const KvWatch& watch) {
+  constexpr std::size_t name_bytes_max = 512;
+  if (std::cmp_greater(watch.services_size(), limits::kv_watched_services_max)) {
+    limit_reached<"kv_watched_services_max">();
+    return invalid_change(
+        fmt::format("at most {} services can be watched", limits::kv_watched_services_max));
+  }
+  for (const auto& each : watch.services()) {
+    if (each.name().empty() || each.name().size() > name_bytes_max)
+      return invalid_change(
+          fmt::format("the name of a watched service must have 1 to {} bytes", name_bytes_max));
+  }
+  if (!watch.is_undone() && (watch.services().empty() || watch.duration() <= 0 ||
+                             std::chrono::nanoseconds(watch.duration()) > limits::kv_ttl_max))
+    return invalid_change("a watch needs a service, and a positive duration of at most 87600h");
+  return {};
+}
+
 }  // namespace
+
+bool needs_kv_review(const KvApply& change) {
+  return change.has_watch() || change.undo_of() != 0 ||
+         std::ranges::any_of(change.entries(),
+                             [](const auto& each) { return !each.origin().empty(); });
+}
 
 std::string author_text(const KvChange& change) {
   if (change.description().empty())
@@ -48,7 +73,11 @@ std::string author_text(const KvChange& change) {
 result<void> validate_kv_apply(const KvApply& change) {
   if (auto fits = check_change_size(change); !fits)
     return fits;
-  if (change.rollback_to() != 0 && (change.prune() || !change.entries().empty()))
+  if (auto valid = change.has_watch() ? check_watch(change.watch()) : result<void>(); !valid)
+    return valid;
+  if (change.rollback_to() != 0 && change.undo_of() != 0)
+    return invalid_change("a rollback takes either an index to restore or a change to undo");
+  if (is_rollback(change) && (change.prune() || !change.entries().empty()))
     return invalid_change("a rollback takes neither Entries nor Prune");
   if (change.prune() && !change.scope().is_prefix())
     return invalid_change("only a prefix can be pruned");
@@ -62,6 +91,8 @@ result<void> validate_kv_apply(const KvApply& change) {
                                         go_quote(change.scope().name())));
     if (!seen.insert(key).second)
       return invalid_change("the key " + go_quote(key) + " is given twice");
+    if (constexpr std::size_t origin_bytes_max = 256; entry.origin().size() > origin_bytes_max)
+      return invalid_change("the Origin of the key " + go_quote(key) + " is too long");
     if (entry.expires_at() < 0)
       return invalid_change("the key " + go_quote(key) + " expires before 1970");
   }
@@ -69,6 +100,8 @@ result<void> validate_kv_apply(const KvApply& change) {
 }
 
 result<void> validate_kv_tracking(const KvTrackingWrite& write) {
+  if (write.verb() == KvTrackingWrite::PURGE_KEY)
+    return check_kv_key(write.key(), false);
   const auto& prefix = write.prefix();
   if (!prefix.empty() && !prefix.ends_with('/'))
     return invalid_change("a tracked prefix must end with a slash, or be empty for all keys");

@@ -26,8 +26,28 @@ inline constexpr std::string_view restore = "restore";
 
 }  // namespace kv_change_kinds
 
+// Why a change leaves a key alone, or history lacks its value.
+namespace kv_skip_reasons {
+
+inline constexpr std::string_view held = "held";
+inline constexpr std::string_view purged = "purged";
+
+}  // namespace kv_skip_reasons
+
+inline const char* kv_skip_text(std::string_view reason) {
+  return reason == kv_skip_reasons::held ? "held by a session" : "purged from the history";
+}
+
+// The flags of a semaphore's list of holders, which no session holds itself.
+inline constexpr std::uint64_t semaphore_flags = 16210313421097356768U;
+
 inline bool covers(const KvScope& scope, std::string_view key) {
   return scope.is_prefix() ? key.starts_with(scope.name()) : key == scope.name();
+}
+
+// To an index, or of one change.
+inline bool is_rollback(const KvApply& change) {
+  return change.rollback_to() != 0 || change.undo_of() != 0;
 }
 
 // "created", "updated" or "deleted".
@@ -39,6 +59,9 @@ inline const char* kv_action_name(bool existed, bool exists) {
 
 // "deploy (ACCESSOR)"; empty without ACLs, and for a server's own write.
 std::string author_text(const KvChange& change);
+
+// It has a field that 0.13.0 would ignore.
+bool needs_kv_review(const KvApply& change);
 
 result<void> validate_kv_apply(const KvApply& change);
 result<void> validate_kv_tracking(const KvTrackingWrite& write);

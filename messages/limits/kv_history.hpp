@@ -23,6 +23,9 @@ inline constexpr std::size_t kv_history_bytes_min = 1024;
 inline constexpr std::size_t kv_history_page_max = 1000;
 inline constexpr std::size_t kv_history_listed_keys_max = 100;
 
+inline constexpr std::size_t kv_watches_max = 1024;
+inline constexpr std::size_t kv_watched_services_max = 64;
+
 // Of plain writes under one prefix, so that they cannot displace the timeline's failures.
 inline constexpr int kv_timeline_burst = 60;
 inline constexpr auto kv_timeline_interval = 1min;

@@ -6,6 +6,7 @@
 #include "storage/kv/kv_row_summary.hpp"
 #include "storage/kv/tables.hpp"
 #include "storage/kv_history/record_change.hpp"
+#include "storage/kv_history/review_rows.hpp"
 #include "storage/kv_quota/quota_rows.hpp"
 
 namespace troupe::storage {
@@ -46,6 +47,8 @@ void put_kv(apply_context& batch, const std::optional<KvEntry>& existing, KvEntr
 void store_kv_row(apply_context& batch, const std::optional<KvEntry>& existing,
                   const KvEntry& wanted) {
   note_kv_edit(batch, wanted.key(), &wanted);
+  if (!wanted.origin().empty())
+    forget_shadow(batch, wanted.key());
   auto& txn = batch.txn();
   count_kv_usage(txn, wanted.key(),
                  row_usage(wanted) - (existing ? row_usage(*existing) : kv_usage{}));
@@ -73,6 +76,7 @@ void store_kv_row(apply_context& batch, const std::optional<KvEntry>& existing,
 
 void drop_kv_rows(apply_context& batch, std::string_view prefix) {
   const bool has_history = has_history_under(batch, prefix);
+  const bool has_shadows = batch.txn().has_rows(kv_shadow_table::slot);
   kv_usage removed;
   KvEntry indexed;
   batch.txn().erase_rows(kv_table::slot, prefix, {}, [&](const whole_row& stored) {
@@ -80,6 +84,7 @@ void drop_kv_rows(apply_context& batch, std::string_view prefix) {
     removed += {.bytes = static_cast<std::int64_t>(row.bytes), .keys = 1};
     if (has_history)
       note_kv_edit(batch, stored.key, nullptr);
+    const auto shadowing = has_shadows ? std::string(stored.key) : std::string();
     if (!row.session.empty() || row.expires_at != 0) {
       indexed.set_key(std::string(stored.key));
       indexed.set_session(std::string(row.session));
@@ -87,6 +92,8 @@ void drop_kv_rows(apply_context& batch, std::string_view prefix) {
       drop_from_session(batch, indexed);
       drop_from_ends(batch, indexed);
     }
+    if (has_shadows)
+      forget_shadow(batch, shadowing);
     return row_verdict::erase;
   });
   count_removed_tree(batch.txn(), prefix, removed);
@@ -94,6 +101,7 @@ void drop_kv_rows(apply_context& batch, std::string_view prefix) {
 
 void erase_kv(apply_context& batch, const KvEntry& existing) {
   note_kv_edit(batch, existing.key(), nullptr);
+  forget_shadow(batch, existing.key());
   batch.txn().erase<kv_table>(kv_table::key(existing.key()));
   drop_from_session(batch, existing);
   drop_from_ends(batch, existing);

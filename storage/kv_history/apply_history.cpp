@@ -14,10 +14,11 @@
 #include "storage/kv/kv_rows.hpp"
 #include "storage/kv/tables.hpp"
 #include "storage/kv_history/commands.hpp"
+#include "storage/kv_history/held_keys.hpp"
 #include "storage/kv_history/plan_change.hpp"
 #include "storage/kv_history/record_change.hpp"
+#include "storage/kv_history/review_rows.hpp"
 #include "storage/kv_history/tracking_rows.hpp"
-#include "storage/timeline/timeline_rows.hpp"
 
 namespace troupe::storage {
 
@@ -44,6 +45,7 @@ void write_difference(apply_context& batch, const messages::KvDifference& differ
   wanted.set_value(difference.after().value());
   wanted.set_flags(difference.after().flags());
   wanted.set_expires_at(difference.after().expires_at());
+  wanted.set_origin(difference.after().origin());
   put_kv(batch, existing, wanted);
 }
 
@@ -104,10 +106,13 @@ result<std::string> purge_history(apply_context& batch, const KvTrackingWrite& w
                                   std::optional<KvTracking> tracking) {
   if (!tracking) {
     const auto outer = tracked_prefix_of(batch.txn(), write.prefix());
-    return failure{errc::conflict,
-                   go_quote(write.prefix()) + " is not a tracked prefix" +
-                       (outer ? "; its history is a part of " + go_quote(*outer) : ""),
-                   messages::reasons::not_tracked};
+    return failure{
+        errc::conflict,
+        go_quote(write.prefix()) + " is not a tracked prefix" +
+            (outer ? "; its history is a part of " + go_quote(*outer) +
+                         ". One key can be purged by itself, as with `troupe kv purge -key=KEY`"
+                   : ""),
+        messages::reasons::not_tracked};
   }
   const bool ends = write.verb() == KvTrackingWrite::UNTRACK;
   const auto before = ends || write.before() == 0 ? batch.log_index() : write.before();
@@ -118,9 +123,52 @@ result<std::string> purge_history(apply_context& batch, const KvTrackingWrite& w
                [&](const KvChange& each) { return each.index() <= before; });
   tracking->set_kept_from(std::max(tracking->kept_from(), before));
   put_tracking(batch, *tracking);
-  if (ends)
+  if (ends) {
+    forget_held_keys(batch.txn(), *tracking);
     batch.txn().erase<kv_tracked_table>(kv_tracked_table::key(write.prefix()));
+  }
   return std::string(ends ? "untracked" : "purged");
+}
+
+// The changes stay listed, and the other keys keep their history.
+result<std::string> purge_key(apply_context& batch, const KvTrackingWrite& write) {
+  auto& txn = batch.txn();
+  auto tracking = tracking_of(txn, write.key());
+  if (!tracking)
+    return tracking.error();
+  bool has_history = false;
+  for (auto number = tracking->first(); number < end_number(*tracking); ++number) {
+    const auto place = kv_history_table::key(*tracking, number, write.key());
+    auto row = txn.get<kv_history_table>(place);
+    has_history = has_history || row;
+    if (!row || !row->has_before())
+      continue;
+    messages::KvHistoryRow header;
+    auto& change = *header.mutable_change() = change_header(txn, *tracking, number);
+    if (write.before() != 0 && change.index() > write.before())
+      break;
+    const auto freed = row->before().value().size();
+    change.set_bytes(change.bytes() - freed);
+    tracking->set_bytes(tracking->bytes() - freed);
+    row->mutable_before()->Clear();
+    row->mutable_before()->set_unknown(std::string(messages::kv_skip_reasons::purged));
+    txn.put<kv_history_table>(place, *row);
+    txn.put<kv_history_table>(kv_history_table::key(*tracking, number), header);
+  }
+  if (!has_history)
+    return failure{errc::conflict,
+                   "the key " + go_quote(write.key()) + " has no history: check the name",
+                   messages::reasons::history_gone};
+  put_tracking(batch, *tracking);
+  return std::string("purged");
+}
+
+result<std::string> change_tracking(apply_context& batch, const KvTrackingWrite& write) {
+  if (write.verb() == KvTrackingWrite::PURGE_KEY)
+    return purge_key(batch, write);
+  const auto existing = batch.txn().get<kv_tracked_table>(kv_tracked_table::key(write.prefix()));
+  return write.verb() == KvTrackingWrite::TRACK ? track_prefix(batch, write, existing)
+                                                : purge_history(batch, write, existing);
 }
 
 }  // namespace
@@ -132,11 +180,13 @@ CommandResult command_traits<messages::KvApply>::apply(apply_context& batch,
   if (const auto planned = plan_kv_change(batch.txn(), command, batch.log_index(), plan); !planned)
     return refused_with_code(planned.error());
   auto& change = batch.kv_change();
-  change.kind = command.rollback_to() == 0 ? kinds::apply : kinds::rollback;
+  change.kind = messages::is_rollback(command) ? kinds::rollback : kinds::apply;
   change.message = command.message();
   change.rollback_to = command.rollback_to();
+  change.undo_of = command.undo_of();
   for (const auto& each : plan.differences())
     write_difference(batch, each);
+  record_review(batch, command, plan);
   plan.set_index(plan.differences().empty() ? 0 : batch.log_index());
   auto outcome = done();
   if (batch.is_awaited())
@@ -146,16 +196,11 @@ CommandResult command_traits<messages::KvApply>::apply(apply_context& batch,
 
 CommandResult command_traits<KvTrackingWrite>::apply(apply_context& batch,
                                                      KvTrackingWrite& command) {
-  const auto existing = batch.txn().get<kv_tracked_table>(kv_tracked_table::key(command.prefix()));
-  const auto event = command.verb() == KvTrackingWrite::TRACK
-                         ? track_prefix(batch, command, existing)
-                         : purge_history(batch, command, existing);
+  const auto event = change_tracking(batch, command);
   if (!event)
     return refused_with_code(event.error());
-  if (!event->empty()) {
-    const auto author = messages::author_text(current_change(batch));
-    note_kv_event(batch, command.prefix(), *event, author.empty() ? "" : "by " + author);
-  }
+  if (!event->empty())
+    note_kv_action(batch, command.key().empty() ? command.prefix() : command.key(), *event);
   return done();
 }
 

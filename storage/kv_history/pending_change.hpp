@@ -15,11 +15,15 @@ struct kv_content {
   std::string value;
   std::uint64_t flags = 0;
   std::int64_t expires_at = 0;
+  std::string origin = {};
+  bool is_held = false;
+  bool is_unknown = false;  // its holder has made unrecorded writes
 };
 
 struct pending_kv_edit {
   std::optional<kv_content> before;  // as of the previous log entry
   bool exists = false;
+  bool is_held = false;
   bool differs = false;  // a transaction may have written the old value back
 };
 
@@ -32,6 +36,7 @@ struct pending_kv_change {
   std::string kind;  // empty: a plain write
   std::string message;
   std::uint64_t rollback_to = 0;
+  std::uint64_t undo_of = 0;
 
   // Of a transaction, which is all that its entry writes.
   void absorb(pending_kv_change part) {

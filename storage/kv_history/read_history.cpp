@@ -11,6 +11,7 @@
 #include "messages/limit_reached.hpp"
 #include "messages/limits/kv_history.hpp"
 #include "storage/kv/tables.hpp"
+#include "storage/kv_history/held_keys.hpp"
 #include "storage/kv_history/tracking_rows.hpp"
 #include "storage/meta.hpp"
 
@@ -25,18 +26,6 @@ using messages::KvValue;
 using messages::result;
 
 namespace {
-
-result<KvTracking> tracking_of_scope(const transaction& txn, const KvScope& scope) {
-  const auto prefix = tracked_prefix_of(txn, scope.name());
-  if (auto found =
-          prefix ? txn.get<kv_tracked_table>(kv_tracked_table::key(*prefix)) : std::nullopt)
-    return *std::move(found);
-  return failure{errc::conflict,
-                 messages::go_quote(scope.name()) +
-                     " has no history, because it is not under a tracked prefix: see `troupe kv "
-                     "track`",
-                 messages::reasons::not_tracked};
-}
 
 // The number of the first change above an index, or the end.
 std::uint64_t first_change_above(const transaction& txn, const KvTracking& tracking,
@@ -91,23 +80,28 @@ void for_each_changed_key(const transaction& txn, const KvTracking& tracking, st
   }
 }
 
-// Of each key, the value before the first of these changes that touched it.
+// Of each key, the value before the first of these changes that touched it. The writes of holders
+// that are not recorded count as one more change, at end_number().
 template <class IsWanted>
 past_values undo_changes(const transaction& txn, const KvTracking& tracking,
                          std::pair<std::uint64_t, std::uint64_t> numbers, const KvScope& scope,
                          IsWanted is_wanted) {
   past_values out;
   for (auto [number, end] = numbers; number < end && !txn.has_stopped(); ++number) {
+    const bool is_recorded = number < end_number(tracking);
     // An empty scan alone would not count against the row limit of an I/O thread.
-    change_header(txn, tracking, number);
-    for_each_changed_key(txn, tracking, number, scope, [&](std::string_view key, const auto& rows) {
+    if (is_recorded)
+      change_header(txn, tracking, number);
+    const auto undo = [&](std::string_view key, const auto& rows) {
       if (!is_wanted(key))
         return;
       if (const auto [place, is_first] = out.try_emplace(std::string(key)); is_first) {
         if (KvHistoryRow row = rows.value(); row.has_before())
           place->second = std::move(*row.mutable_before());
       }
-    });
+    };
+    for_each_changed_key(txn, tracking, is_recorded ? number : kv_history_table::held_keys, scope,
+                         undo);
   }
   return out;
 }
@@ -125,6 +119,13 @@ std::optional<KvValue> without_expiry(std::optional<KvValue> value) {
 }
 
 }  // namespace
+
+bool is_same_value(const std::optional<KvValue>& one, const std::optional<KvValue>& other) {
+  if (!one || !other)
+    return one.has_value() == other.has_value();
+  return one->unknown().empty() && other->unknown().empty() && one->value() == other->value() &&
+         one->flags() == other->flags();
+}
 
 KvValue value_of_entry(messages::KvEntry entry) {
   KvValue value;
@@ -144,8 +145,7 @@ failure too_many_changed_keys() {
 result<messages::KvDifference*> difference_list::add(const std::string& key,
                                                      std::optional<KvValue> before,
                                                      std::optional<KvValue> after) {
-  if (before && after ? before->value() == after->value() && before->flags() == after->flags()
-                      : before.has_value() == after.has_value())
+  if (is_same_value(before, after))
     return static_cast<messages::KvDifference*>(nullptr);
   if (std::cmp_greater_equal(out_->size(), messages::limits::kv_change_keys_max))
     return too_many_changed_keys();
@@ -169,18 +169,39 @@ result<messages::KvDifference*> difference_list::add(const std::string& key,
 
 result<past_values> read_overwritten(const transaction& txn, const KvScope& scope,
                                      std::uint64_t index, std::uint64_t current) {
-  const auto tracking = tracking_of_scope(txn, scope);
+  const auto tracking = tracking_of(txn, scope.name());
   const auto first =
       tracking ? first_change_to_undo(txn, *tracking, index, current) : tracking.error();
   if (!first)
     return first.error();
-  return undo_changes(txn, *tracking, {*first, end_number(*tracking)}, scope,
+  return undo_changes(txn, *tracking, {*first, end_number(*tracking) + 1}, scope,
                       [](std::string_view) { return true; });
+}
+
+result<past_values> read_before_change(const transaction& txn, const KvScope& scope,
+                                       std::uint64_t index, std::uint64_t current) {
+  const auto tracking = tracking_of(txn, scope.name());
+  const auto number =
+      tracking ? first_change_to_undo(txn, *tracking, index - 1, current) : tracking.error();
+  if (!number)
+    return number.error();
+  const auto change = *number < end_number(*tracking) ? change_header(txn, *tracking, *number)
+                                                      : messages::KvChange();
+  auto values = undo_changes(txn, *tracking, {*number, *number + 1}, scope,
+                             [&](std::string_view) { return change.index() == index; });
+  if (values.empty())
+    return failure{errc::bad_request, fmt::format("no change at index {} has touched {}", index,
+                                                  messages::go_quote(scope.name()))};
+  for (auto& [key, value] : values) {
+    if (value && change.kind() == messages::kv_change_kinds::replication)
+      value->clear_origin();
+  }
+  return values;
 }
 
 result<void> read_kv_history(const transaction& txn, const messages::KvHistoryQuery& query,
                              const key_filter& keys, messages::KvHistory& out) {
-  const auto tracking = tracking_of_scope(txn, query.scope());
+  const auto tracking = tracking_of(txn, query.scope().name());
   if (!tracking)
     return tracking.error();
   out.set_prefix(tracking->prefix());
@@ -217,7 +238,7 @@ result<void> read_kv_diff(const transaction& txn, const messages::KvDiffQuery& q
                           const key_filter& keys, messages::KvDiff& out) {
   const auto current = shown_index(txn);
   const auto to = query.to() == 0 ? current : query.to();
-  const auto tracking = tracking_of_scope(txn, query.scope());
+  const auto tracking = tracking_of(txn, query.scope().name());
   const auto first = tracking
                          ? first_change_to_undo(txn, *tracking, std::min(query.from(), to), current)
                          : tracking.error();
@@ -228,7 +249,7 @@ result<void> read_kv_diff(const transaction& txn, const messages::KvDiffQuery& q
   auto earlier = undo_changes(txn, *tracking, {*first, *end}, query.scope(),
                               [&](std::string_view key) { return !keys.hides(key); });
   auto later =
-      undo_changes(txn, *tracking, {*end, end_number(*tracking)}, query.scope(),
+      undo_changes(txn, *tracking, {*end, end_number(*tracking) + 1}, query.scope(),
                    [&](std::string_view key) { return earlier.contains(std::string(key)); });
   difference_list differences(*out.mutable_differences());
   for (auto& [key, past] : earlier) {
@@ -255,12 +276,13 @@ result<void> read_kv_values(const transaction& txn, const messages::KvValuesQuer
       place->second = value_of_entry(rows.value());
   }
   for (auto& [key, value] : *values) {
-    if (!value || keys.hides(key) || is_never_tracked(key))
+    if (!value || keys.hides(key) || is_ignored_at_level_9(txn, key))
       continue;
     auto& entry = *out.add_entries();
     entry.set_key(key);
     entry.set_value(std::move(*value->mutable_value()));
     entry.set_flags(value->flags());
+    entry.set_unknown(value->unknown());
   }
   return {};
 }

@@ -1,4 +1,4 @@
-// Reads of KV history. Each is exact, or fails.
+// Reads of KV history. Each value is exact or marked as unknown, or the read fails.
 #pragma once
 
 #include <cstdint>
@@ -19,6 +19,12 @@ using past_values = std::map<std::string, std::optional<messages::KvValue>>;
 messages::result<past_values> read_overwritten(const transaction& txn,
                                                const messages::KvScope& scope, std::uint64_t index,
                                                std::uint64_t current);
+
+// The value before the change at `index` of each key that it touched. One that was replicated
+// before has its origin, unless the replicator made the change.
+messages::result<past_values> read_before_change(const transaction& txn,
+                                                 const messages::KvScope& scope,
+                                                 std::uint64_t index, std::uint64_t current);
 
 messages::result<void> read_kv_history(const transaction& txn,
                                        const messages::KvHistoryQuery& query,
@@ -44,6 +50,9 @@ class difference_list {
   std::size_t bytes_ = 0;
 };
 
+// In value and flags. An unknown value equals none.
+bool is_same_value(const std::optional<messages::KvValue>& one,
+                   const std::optional<messages::KvValue>& other);
 messages::KvValue value_of_entry(messages::KvEntry entry);
 messages::failure too_many_changed_keys();
 

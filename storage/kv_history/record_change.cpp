@@ -14,6 +14,7 @@
 #include "storage/acl/read_acl.hpp"
 #include "storage/kv/kv_row_summary.hpp"
 #include "storage/kv/tables.hpp"
+#include "storage/kv_history/held_keys.hpp"
 #include "storage/kv_history/tracking_rows.hpp"
 #include "storage/meta.hpp"
 #include "storage/timeline/timeline_rows.hpp"
@@ -28,6 +29,18 @@ namespace {
 
 // About what LMDB needs for a row beside its content.
 constexpr std::uint64_t history_row_overhead = 64;
+
+messages::KvValue stored_value(kv_content content) {
+  messages::KvValue value;
+  value.set_value(std::move(content.value));
+  value.set_flags(content.flags);
+  value.set_expires_at(content.expires_at);
+  value.set_origin(std::move(content.origin));
+  value.set_is_held(content.is_held);
+  if (content.is_unknown)
+    value.set_unknown(std::string(messages::kv_skip_reasons::held));
+  return value;
+}
 
 void append_change(apply_context& batch, KvTracking& tracking, KvChange change,
                    pending_kv_change::edits& edits) {
@@ -45,11 +58,8 @@ void append_change(apply_context& batch, KvTracking& tracking, KvChange change,
     KvHistoryRow row;
     row.set_key(key);  // for `snapshot decode`, which shows no table keys
     row.set_is_deleted(!edit.exists);
-    if (edit.before) {
-      row.mutable_before()->set_value(std::move(edit.before->value));
-      row.mutable_before()->set_flags(edit.before->flags);
-      row.mutable_before()->set_expires_at(edit.before->expires_at);
-    }
+    if (edit.before)
+      *row.mutable_before() = stored_value(*std::move(edit.before));
     txn.put<kv_history_table>(kv_history_table::key(tracking, number, key), row);
   }
   if (tracking.changes() == 0)  // the leader now has something to trim by age
@@ -113,13 +123,13 @@ void restart_history(apply_context& batch, const std::string& prefix) {
   if (!tracking)
     return;
   drop_changes(batch.txn(), *tracking, [](const KvChange& /*each*/) { return true; });
+  forget_held_keys(batch.txn(), *tracking);
   tracking->set_kept_from(batch.log_index());
   put_tracking(batch, *tracking);
   note_kv_event(batch, prefix, "purged", "A deleted tree was larger than the history may be");
 }
 
-}  // namespace
-
+// The index, time and author of the current log entry.
 KvChange current_change(apply_context& batch) {
   constexpr std::size_t description_bytes_max = 256;
   const auto& pending = batch.kv_change();
@@ -130,6 +140,7 @@ KvChange current_change(apply_context& batch) {
                                        : pending.kind);
   change.set_message(pending.message);
   change.set_rollback_to(pending.rollback_to);
+  change.set_undo_of(pending.undo_of);
   change.set_accessor_id(pending.accessor_id);
   if (pending.accessor_id.empty())
     return change;
@@ -139,6 +150,16 @@ KvChange current_change(apply_context& batch) {
   return change;
 }
 
+}  // namespace
+
+void note_kv_action(apply_context& batch, std::string_view name, std::string_view event) {
+  const auto author = messages::author_text(current_change(batch));
+  note_kv_event(batch,
+                messages::to_valid_utf8(
+                    messages::utf8_front(name, messages::limits::kv_tracked_prefix_bytes_max)),
+                event, author.empty() ? "" : "by " + author);
+}
+
 void note_kv_edit(apply_context& batch, std::string_view key, const messages::KvEntry* after) {
   const auto prefix = tracked_prefix_of(batch.txn(), key);
   if (!prefix || batch.kv_change().too_large.contains(*prefix))
@@ -146,9 +167,15 @@ void note_kv_edit(apply_context& batch, std::string_view key, const messages::Kv
   const auto [place, is_first] =
       batch.kv_change().by_prefix[std::string(*prefix)].try_emplace(std::string(key));
   auto& edit = place->second;
-  if (auto row = is_first ? batch.txn().get<kv_table>(kv_table::key(key)) : std::nullopt)
+  if (auto row = is_first ? batch.txn().get<kv_table>(kv_table::key(key)) : std::nullopt) {
     edit.before = {std::move(*row->mutable_value()), row->flags(), row->expires_at()};
+    if ((is_held(*row) || !row->origin().empty()) && has_kv_review(batch.txn())) {
+      edit.before->origin = row->origin();
+      edit.before->is_held = is_held(*row);
+    }
+  }
   edit.exists = after != nullptr;
+  edit.is_held = edit.exists && is_held(*after);
   edit.differs = edit.before && edit.exists
                      ? edit.before->value != after->value() || edit.before->flags != after->flags()
                      : edit.before.has_value() != edit.exists;
@@ -187,11 +214,12 @@ void record_kv_change(apply_context& batch) {
     restart_history(batch, prefix);
   }
   for (auto& [prefix, edits] : batch.kv_change().by_prefix) {
-    std::erase_if(edits, [](const auto& each) { return !each.second.differs; });
-    auto tracking = edits.empty()
-                        ? std::nullopt
-                        : batch.txn().get<kv_tracked_table>(kv_tracked_table::key(prefix));
+    auto tracking = batch.txn().get<kv_tracked_table>(kv_tracked_table::key(prefix));
     if (!tracking)
+      continue;
+    thin_held_writes(batch.txn(), *tracking, edits);
+    std::erase_if(edits, [](const auto& each) { return !each.second.differs; });
+    if (edits.empty())
       continue;
     auto change = current_change(batch);
     add_to_timeline(batch, *tracking, change, edits);

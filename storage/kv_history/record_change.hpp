@@ -22,7 +22,7 @@ void record_kv_change(apply_context& batch);
 // Once the restored tables are in use.
 void record_kv_restore(apply_context& batch, std::int64_t now_ns);
 
-// The index, time and author of the current log entry.
-messages::KvChange current_change(apply_context& batch);
+// Puts an operator's action on a key or prefix into the timeline, with its author.
+void note_kv_action(apply_context& batch, std::string_view name, std::string_view event);
 
 }  // namespace troupe::storage

@@ -27,6 +27,12 @@ struct kv_history_table {
   static constexpr std::size_t slot = 55;
   static constexpr unsigned feature_level = messages::kv_history_feature_level;
   using value = messages::KvHistoryRow;
+  // 0.13.0 would take an unknown value for an empty one.
+  static unsigned feature_level_of(const value& row) {
+    return row.before().unknown().empty() ? feature_level : messages::kv_review_feature_level;
+  }
+  // In place of a change's number: the keys whose holders' writes are no longer recorded.
+  static constexpr std::uint64_t held_keys = UINT64_MAX;
   // Without a user's key, that of the change's header.
   static std::string key(const messages::KvTracking& of, std::uint64_t number,
                          std::string_view user_key = {}) {
@@ -37,11 +43,29 @@ struct kv_history_table {
   }
 };
 
-using kv_history_tables = table_list<kv_tracked_table, kv_history_table>;
+struct kv_watch_table {
+  static constexpr const char* name = "kv_watches";
+  static constexpr std::size_t slot = 57;
+  static constexpr unsigned feature_level = messages::kv_review_feature_level;
+  using value = messages::KvWatch;
+  static std::string key(std::string_view scope) { return std::string("/").append(scope); }
+};
+
+struct kv_shadow_table {
+  static constexpr const char* name = "kv_shadows";
+  static constexpr std::size_t slot = 58;
+  static constexpr unsigned feature_level = messages::kv_review_feature_level;
+  using value = messages::KvShadow;
+  static std::string_view key(std::string_view user_key) { return user_key; }
+};
+
+using kv_history_tables =
+    table_list<kv_tracked_table, kv_history_table, kv_watch_table, kv_shadow_table>;
 
 namespace index_names {
 
 inline const std::string kv_history = "kv-history";
+inline const std::string kv_shadows = "kv-shadows";
 
 }  // namespace index_names
 

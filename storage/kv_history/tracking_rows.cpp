@@ -5,20 +5,17 @@
 #include <string>
 #include <vector>
 
-#include "messages/catalog/kubernetes_sync.hpp"
+#include "messages/go_compat/go_quote.hpp"
 #include "messages/limits/kv_history.hpp"
+#include "storage/kv_history/held_keys.hpp"
 
 namespace troupe::storage {
 
 using messages::KvChange;
 using messages::KvTracking;
 
-bool is_never_tracked(std::string_view key) {
-  return !messages::kubernetes_sync::node_of_lock(key).empty();
-}
-
 std::optional<std::string_view> tracked_prefix_of(const transaction& txn, std::string_view name) {
-  if (!txn.has_rows(kv_tracked_table::slot) || is_never_tracked(name))
+  if (!txn.has_rows(kv_tracked_table::slot) || is_ignored_at_level_9(txn, name))
     return std::nullopt;
   name = name.substr(0, messages::limits::kv_tracked_prefix_bytes_max);
   for (std::size_t length = 0;; ++length) {
@@ -28,6 +25,18 @@ std::optional<std::string_view> tracked_prefix_of(const transaction& txn, std::s
     if (length == std::string_view::npos)
       return std::nullopt;
   }
+}
+
+messages::result<KvTracking> tracking_of(const transaction& txn, const std::string& name) {
+  const auto prefix = tracked_prefix_of(txn, name);
+  if (auto found =
+          prefix ? txn.get<kv_tracked_table>(kv_tracked_table::key(*prefix)) : std::nullopt)
+    return *std::move(found);
+  return messages::failure{
+      messages::errc::conflict,
+      messages::go_quote(name) +
+          " has no history, because it is not under a tracked prefix: see `troupe kv track`",
+      messages::reasons::not_tracked};
 }
 
 KvChange change_header(const transaction& txn, const KvTracking& tracking, std::uint64_t number) {

@@ -11,11 +11,10 @@
 
 namespace troupe::storage {
 
-// A Kubernetes sync's lock. Its heartbeats would displace all other changes, and block a rollback.
-bool is_never_tracked(std::string_view key);
-
 // The tracked prefix that a key or prefix starts with, as a view of `name`.
 std::optional<std::string_view> tracked_prefix_of(const transaction& txn, std::string_view name);
+// Its row, or not_tracked.
+messages::result<messages::KvTracking> tracking_of(const transaction& txn, const std::string& name);
 
 inline std::uint64_t end_number(const messages::KvTracking& tracking) {
   return tracking.first() + tracking.changes();

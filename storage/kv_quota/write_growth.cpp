@@ -133,9 +133,9 @@ class catalog_estimate {
 }  // namespace
 
 bool has_growth_estimate(const Command& command) {
-  return command.has_kv() || command.has_kv_apply() || command.has_txn() ||
-         command.has_newer_txn() || command.has_register_() || command.has_newer_register() ||
-         command.has_registrations();
+  return command.has_kv() || command.has_kv_apply() || command.has_level_10_kv_apply() ||
+         command.has_txn() || command.has_newer_txn() || command.has_register_() ||
+         command.has_newer_register() || command.has_registrations();
 }
 
 key_growth kv_growth_of(const transaction& txn, const Command& command) {
@@ -144,6 +144,8 @@ key_growth kv_growth_of(const transaction& txn, const Command& command) {
     add_write(txn, command.kv(), growth);
   else if (command.has_kv_apply())
     add_change(txn, command.kv_apply(), growth);
+  else if (command.has_level_10_kv_apply())
+    add_change(txn, command.level_10_kv_apply(), growth);
   for (const auto& op : txn_in(command).ops())
     add_operation(txn, op.kv(), growth);
   return growth;

@@ -29,14 +29,14 @@ def change_each_key(agent):
 
 
 def change_all_keys(agent):
-    """The history then has one change, of every key. $past is an index before it."""
+    """The history then has one change, of every key. $change is its index, and $past one before it."""
     track(agent)
     seed.write_keys(agent)
     for prefix in PREFIXES:
         agent.manage("DELETE", f"/v1/kv-history/changes?prefix={prefix}")
     past = max(tracking["KeptFrom"] for tracking in agent.manage("GET", "/v1/kv-history/tracked"))
-    agent.manage("PUT", "/v1/kv-apply?prefix=", entries(*KEYS))
-    return {"past": past}
+    change = agent.manage("PUT", "/v1/kv-apply?prefix=", entries(*KEYS))["Index"]
+    return {"past": past, "change": change}
 
 
 def apply_cases(query, note, body):
@@ -62,6 +62,9 @@ HISTORY = [
     *apply_cases("prefix=app/", "deleting key-secret", {"Entries": [{"Key": SECRET, "Delete": True}]}),
     *apply_cases("prefix=app/", "of key-open, with Prune", entries(OPEN) | {"Prune": True}),
     *apply_cases("prefix=outside/", "of key-outside, with Prune", entries(OUTSIDE) | {"Prune": True}),
+    *apply_cases("prefix=app/", "of key-open, with Watch", entries(OPEN) | {"Watch": {"Services": [{"Name": "web"}], "For": "1h"}}),
+    *(Case(f"PUT /v1/kv-apply/{verb}?{scope}", in_consul=False) for verb in ("accept", "revert") for scope in SCOPES),
+    Case("PUT /v1/kv-apply/accept?prefix=app/&change=1", in_consul=False),
     Case("GET /v1/timeline?kind=kv", prepare=change_each_key, in_consul=False),
     Case("GET /v1/kv-history/tracked", prepare=track, in_consul=False),
     *history_cases("GET /v1/kv-history/changes?{}"),
@@ -69,6 +72,8 @@ HISTORY = [
     *history_cases("GET /v1/kv-history/values?{}&at=$past"),
     *history_cases("PUT /v1/kv-history/rollback?{}&to=$past"),
     *history_cases("PUT /v1/kv-history/rollback?{}&to=$past&dry-run"),
+    *history_cases("PUT /v1/kv-history/rollback?{}&change=$change"),
+    *history_cases("DELETE /v1/kv-history/changes?key={}", [OPEN, SECRET]),
     *history_cases("PUT /v1/kv-history/tracked?prefix={}&max-age=24h", PREFIXES),
     *history_cases("DELETE /v1/kv-history/changes?prefix={}", PREFIXES),
     *(untrack_case(prefix) for prefix in PREFIXES),

@@ -37,7 +37,9 @@ def test_the_guide(agent, programs):
 
     create, first_apply = guide("Apply a file")
     run(create)
-    good = re.search(r"Changed at index (\d+): 2 created", run(first_apply, ROOT))[1]
+    assert "2 created" in run(first_apply, ROOT)
+    assert '+ config/shop/data: "greeting: hello\\n"' in run(*guide("Keep a whole file in one key"), ROOT)
+    assert "0 created, 1 updated" in run(*guide("Review a change"))
 
     template, start, register = guide("Render nginx's configuration")
     run(template)
@@ -47,7 +49,7 @@ def test_the_guide(agent, programs):
     run(register)
     wait_for_health("passing")
     with urllib.request.build_opener(urllib.request.ProxyHandler({})).open(f"http://127.0.0.1:{port}/") as page:
-        assert (page.read(), page.headers["X-Version"]) == (b"hello\n", "1.10")
+        assert (page.read(), page.headers["X-Version"]) == (b"hello\n", "1.11")
 
     typo, look, undo = guide("Find and undo a bad change")
     run(typo)
@@ -55,7 +57,7 @@ def test_the_guide(agent, programs):
     seen = run(look)
     assert re.search(r"kv app/site/root: write .*by deploy.*passing -> critical", seen, re.S) and "First settings" in seen
     bad = re.search(r"^(\d+) .* write ", seen, re.M)[1]
-    assert '~ app/site/root: "html" -> "htlm"' in run(undo, replace={"=34": f"={bad}", "=21": f"={good}"})
+    assert '~ app/site/root: "html" -> "htlm"' in run(undo, replace={"=34": f"={bad}"})
     wait_for_health("passing")
 
     (guarded,) = guide("Undo a bad change automatically")

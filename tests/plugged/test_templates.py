@@ -1,8 +1,11 @@
 """consul-template writes files from keys and services, and runs a command when they change."""
 
+import re
+
 from plugged import policies
 from plugged.program import SECONDS
-from support.access import ROOT, ask, token_for
+from support import runbook
+from support.access import ROOT, ask, run, token_for
 from support.agent import wait_for
 
 CONFIG = """
@@ -51,3 +54,20 @@ def test_consul_template_renders_on_start_and_on_each_change(agent, programs, in
     wait_for_file("the new instance", "limit 11", "user ann admin", "user bob guest", web1, web2)
     first.is_well = False
     wait_for_file("the healthy instance alone", "limit 11", "user ann admin", "user bob guest", web2)
+
+
+def test_a_template_renders_from_the_keys_what_it_renders_from_the_file(agent, programs):
+    running = programs("consul-template")
+    (in_order,) = re.findall(r"`(\{\{ \$l .*)`", runbook.section("configuration.md", "Render nginx's configuration"))
+    rules = [f"allow{number};" for number in range(11)] + ["deny;"]
+    file = running.write("app.yaml", f"db: {{host: h}}\nadmins: [ann]\nsite: {{rules: {rules}}}")
+    assert run(agent, "kv apply", "-prefix=app/", "-", input="db: h\nadmins: [ann, eve]").returncode == 0
+    assert "app/site/rules has 12 items" in run(agent, "kv apply", "-prefix=app/", file).stderr
+
+    body, listed = "{{ .db.host }} {{ range .admins }}{{ . }}{{ end }} ", "{{ range .site.rules }}{{ . }}{{ end }}"
+    sources = [('tree "app/" | explode', in_order), (f'file "{file}" | parseYAML', listed), ('tree "app/" | explode', listed)]
+    template = running.write("t", "".join(f"{{{{ with {source} }}}}{body}{loop}{{{{ end }}}}\n" for source, loop in sources))
+    running.start("-once", f"-template={template}:out", f"-consul-addr=127.0.0.1:{agent.port}", f"-consul-token={ROOT}")
+    assert running.process.wait(SECONDS) == 0
+    from_keys, from_file, as_warned = (running.home / "out").read_text().splitlines()
+    assert from_keys == from_file == "h ann " + "".join(rules) != as_warned

@@ -217,16 +217,16 @@ TEST(log_command, tables_keep_their_slots) {
       << names;
   EXPECT_TRUE(names.ends_with(
       " peerings peering_secrets imported_services imported_instances import_indexes kv_tracked "
-      "kv_history kv_quotas "));
+      "kv_history kv_quotas kv_watches kv_shadows "));
 }
 
 // A server finds out from the version which of them knows all that stands in the log.
 TEST(log_command, a_new_kind_or_verb_comes_with_a_new_version) {
   EXPECT_EQ(m::troupe_version, "0.14.0");
-  EXPECT_EQ(m::Command::descriptor()->FindOneofByName("kind")->field_count(), 40);
+  EXPECT_EQ(m::Command::descriptor()->FindOneofByName("kind")->field_count(), 42);
   EXPECT_EQ(m::AclWrite::descriptor()->FindOneofByName("kind")->field_count(), 14);
   EXPECT_EQ(m::KvWrite::Verb_descriptor()->value_count(), 7);
-  EXPECT_EQ(m::KvTrackingWrite::Verb_descriptor()->value_count(), 3);
+  EXPECT_EQ(m::KvTrackingWrite::Verb_descriptor()->value_count(), 4);
   EXPECT_EQ(m::PeeringWrite::Verb_descriptor()->value_count(), 12);
 }
 

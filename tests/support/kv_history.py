@@ -3,7 +3,7 @@
 import base64
 import urllib.parse
 
-from support.access import ROOT, ask
+from support.access import ROOT, ask, run
 
 
 def encoded(text):
@@ -43,6 +43,10 @@ def changes(agent, name, token=ROOT, **query):
 def apply(agent, prefix, values, token=ROOT, query=None, **fields):
     entries = [{"Key": key, "Value": encoded(value)} for key, value in values.items()]
     return history_request(agent, "PUT", "apply", prefix, token, {"Entries": entries, **fields}, **(query or {}))
+
+
+def apply_file(agent, file, *flags, prefix="app/", **more):
+    return run(agent, "kv apply", f"-prefix={prefix}", *flags, file, **more)
 
 
 def as_values(rows):

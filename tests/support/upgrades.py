@@ -5,8 +5,9 @@ import json
 import re
 import subprocess
 import tarfile
+import uuid
 
-from support.access import ROOT, ask
+from support.access import ROOT, ask, run
 from support.agent import BINARY
 
 STATUS = "/v1/operator/upgrade/status"
@@ -22,6 +23,11 @@ LEVEL_9_REQUESTS = {
     "/v1/kv-apply?prefix=level9/": {"Entries": [{"Key": "level9/a", "Value": "MQ=="}]},
 }
 QUOTA = "/v1/kv-quota?prefix=level10/&max-bytes=1"
+LEVEL_10_REQUESTS = {
+    QUOTA: None,
+    "/v1/kv-apply?prefix=level10/": {"Watch": {"Services": [{"Name": "web"}], "For": "1h"}},
+    "/v1/kv-apply/accept?prefix=level10/": None,
+}
 HISTORY_TABLES = {"kv_tracked", "kv_history"}
 
 
@@ -68,6 +74,30 @@ def check_level_9_works(agent):
     assert "apply" in [change["Kind"] for change in changes]
 
 
+def check_kv_apply_at_level_9(agent):
+    """This version's commands, on servers of either version."""
+
+    def apply(text, *flags):
+        return run(agent, "kv apply", f"-prefix={prefix}", *flags, "-", input=text)
+
+    prefix = f"mixed-{uuid.uuid4()}/"
+    instance = {"Service": {"Service": "watched"}, "Check": {"Name": "up", "ServiceID": "watched", "Status": "passing"}}
+    assert ask(agent, "PUT", "/v1/catalog/register", ROOT, {"Node": "watched", "Address": "127.0.0.9", **instance}).status == 200
+    assert run(agent, "kv track", prefix).returncode == apply("list: [a, b]").returncode == 0
+    watched = apply("list: [a]", "-watch-service=watched", "-for=100ms")
+    assert watched.returncode == 0 and "1 deleted" in watched.stdout and "cannot be resumed" in watched.stderr, watched.stderr
+
+    session = ask(agent, "PUT", "/v1/session/create", ROOT, {"Node": "watched", "NodeChecks": []}).json()["ID"]
+    for value in "123":
+        assert ask(agent, "PUT", f"/v1/kv/{prefix}leader?acquire={session}", ROOT, value).text == "true"
+    assert "locked by a session" in apply("a: 1", "-prune").stderr
+    changes = ask(agent, "GET", f"/v1/kv-history/changes?prefix={prefix}", ROOT).json()["Changes"]
+    assert len(changes) == 5
+    for words in (["kv rollback", f"-change={changes[-2]['Index']}", prefix], ["kv purge", f"-key={prefix}list/1"], ["kv accept", prefix]):
+        assert run(agent, *words).returncode == 1, words
+    assert ask(agent, "PUT", "/v1/catalog/deregister", ROOT, {"Node": "watched"}).status == 200
+
+
 def level_9_snapshot(agents):
     """Of a new cluster, with history."""
     server = agents()
@@ -78,12 +108,13 @@ def level_9_snapshot(agents):
 
 
 def check_level_10_is_refused(agent, snapshot):
-    for path, body in {QUOTA: None, "/v1/snapshot": snapshot}.items():
+    for path, body in {**LEVEL_10_REQUESTS, "/v1/snapshot": snapshot}.items():
         assert "troupe operator upgrade finalize" in refusal(agent, path, "upgrade_not_finalized", body)
 
 
 def check_level_10_works(agent):
-    assert ask(agent, "PUT", QUOTA, ROOT).status == 200
+    for path, body in LEVEL_10_REQUESTS.items():
+        assert ask(agent, "PUT", path, ROOT, body).status == 200, path
     assert ask(agent, "PUT", "/v1/kv/level10/a", ROOT).status == 413
 
 

@@ -20,6 +20,7 @@ from support.upgrades import (
     HISTORY_TABLES,
     QUOTA,
     STATUS,
+    check_kv_apply_at_level_9,
     check_level_8_is_refused,
     check_level_8_works,
     check_level_9_is_refused,
@@ -119,6 +120,21 @@ def test_nothing_is_lost_under_load(cluster, leader):
         check_level_8_works(cluster.client)
         check_level_9_works(cluster.client)
         check_level_10_works(cluster.client)
+
+
+@pytest.mark.parametrize("leader", ["first", "last"])
+@pytest.mark.parametrize("release", ["0.13.0"])
+def test_kv_apply_gives_one_state_on_servers_of_both_versions(cluster, leader):
+    for name in upgrade_order(cluster, leader)[:-1]:
+        cluster.upgrade(name)
+    write(cluster.client, "/v1/kv-history/tracked?prefix=troupe/")
+    write(cluster.client, "/v1/kv/troupe/sync/n/.lock", "1")
+    check_kv_apply_at_level_9(cluster.client)
+    cluster.upgrade("c1")
+    check_kv_apply_at_level_9(cluster.client)
+    eventually(lambda: check_servers_agree(cluster), "the same state on all servers")
+    cluster.upgrade(upgrade_order(cluster, leader)[-1])
+    check_state_hashes(cluster)
 
 
 @pytest.mark.parametrize("release", ["0.13.0"])

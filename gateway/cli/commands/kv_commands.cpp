@@ -10,9 +10,11 @@
 #include "gateway/cli/commands/kv_import.hpp"
 #include "gateway/cli/commands/kv_target.hpp"
 #include "gateway/cli/json_text.hpp"
+#include "gateway/cli/kv_change/diff_text.hpp"
 #include "gateway/cli/kv_change/kv_scope.hpp"
 #include "gateway/cli/output_format.hpp"
 #include "gateway/cli/table.hpp"
+#include "messages/kv/kv_change.hpp"
 #include "messages/text/base64.hpp"
 
 namespace troupe::gateway::cli {
@@ -144,10 +146,23 @@ int get_past(const command_context& ctx, std::string name, std::uint64_t index,
     return failed_kv_request(ctx, "Error reading the history", response.error());
   if (response->value.empty() && !options.recurse)
     return wrong_usage(ctx, fmt::format("No key existed at index {}: {}", index, name));
+  std::string text;
+  for (const auto& entry : response->value) {
+    const auto unknown = text_at(entry, "Unknown");
+    if (unknown.empty()) {
+      text += (options.recurse ? key_of(entry) + ":" : "") + value_of(entry, options.base64) + "\n";
+      continue;
+    }
+    const auto why =
+        fmt::format("the value of {} at index {} is not kept: {}", printable_key(key_of(entry)),
+                    index, messages::kv_skip_text(unknown));
+    if (!options.recurse)
+      return wrong_usage(ctx, why);
+    ctx.err("Warning: " + why + "\n");
+  }
   if (options.as_json)
     return show_kv_json(*response, ctx);
-  for (const auto& entry : response->value)
-    ctx.out((options.recurse ? key_of(entry) + ":" : "") + value_of(entry, options.base64) + "\n");
+  ctx.out(text);
   return 0;
 }
 

@@ -9,6 +9,7 @@
 #include "gateway/cli/json_text.hpp"
 #include "messages/error_reason.hpp"
 #include "messages/json/json_codec.hpp"
+#include "messages/kv/kv_change.hpp"
 
 namespace troupe::gateway::cli {
 
@@ -22,7 +23,7 @@ using messages::result;
 constexpr std::string_view lock_key = ".lock";
 // By these each kind of lock knows that a key is one of its own.
 constexpr std::uint64_t alone_flags = 3304740253564472344;
-constexpr std::uint64_t slots_flags = 16210313421097356768U;
+constexpr std::uint64_t slots_flags = messages::semaphore_flags;
 
 failure while_it(std::string_view what, const failure& why) {
   return with_detail(why, fmt::format("failed to {}: {}", what, why.detail));

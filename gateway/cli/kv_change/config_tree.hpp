@@ -23,6 +23,7 @@ struct config_node {
   std::vector<std::pair<std::string, pointer>> members = {};  // of a list, named by position
   std::size_t line = 0;                                       // 0: unknown
   std::size_t height = 0;
+  bool is_null = false;  // as a value it is empty; as a name it keeps its text
 };
 
 // An empty document is an empty map. Errors quote no value, which may be a secret.

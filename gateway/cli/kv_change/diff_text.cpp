@@ -4,33 +4,65 @@
 #include <string_view>
 #include <vector>
 
-#include <fmt/core.h>
+#include <fmt/format.h>
 
 #include "messages/go_compat/go_quote.hpp"
+#include "messages/kv/kv_change.hpp"
 #include "messages/text/utf8.hpp"
 
 namespace troupe::gateway::cli {
 
 namespace {
 
-using value_lines = std::vector<std::string_view>;
+constexpr std::size_t shown_bytes_max = 1000;
 
-// Each keeps its line feed, so a missing last one is a difference.
+// A line with its line feed, so a missing last one is a difference; or a part of a long line.
+struct value_line {
+  std::string_view text;
+  std::size_t number = 0;
+  std::size_t column = 0;  // 0: it is the whole line
+
+  bool operator==(const value_line& other) const { return text == other.text; }
+};
+using value_lines = std::vector<value_line>;
+
+std::string_view take_through(std::string_view& text, std::string_view separators) {
+  const auto taken = text.substr(0, std::min(text.find_first_of(separators), text.size() - 1) + 1);
+  text.remove_prefix(taken.size());
+  return taken;
+}
+
+// A line that is too long to be shown, such as minified JSON, is split at its separators.
 value_lines lines_of_value(std::string_view value) {
   value_lines lines;
-  while (!value.empty()) {
-    const auto length = std::min(value.find('\n'), value.size() - 1) + 1;
-    lines.push_back(value.substr(0, length));
-    value.remove_prefix(length);
+  for (std::size_t number = 1; !value.empty(); ++number) {
+    auto line = take_through(value, "\n");
+    const auto length = line.size();
+    if (length <= shown_bytes_max)
+      lines.push_back({line, number});
+    while (length > shown_bytes_max && !line.empty()) {
+      const auto column = length - line.size() + 1;
+      lines.push_back({take_through(line, ",;>"), number, column});
+    }
   }
   return lines;
 }
 
 std::string quoted_value(std::string_view value) {
-  constexpr std::size_t shown_bytes_max = 1000;
   if (value.size() > shown_bytes_max || !messages::is_utf8(value))
     return fmt::format("({} bytes)", value.size());
   return messages::go_quote(value);
+}
+
+std::string value_text(const messages::KvValue& value) {
+  return value.unknown().empty() ? quoted_value(value.value())
+                                 : fmt::format("({})", messages::kv_skip_text(value.unknown()));
+}
+
+std::string changed_line(char sign, const value_line& line) {
+  return fmt::format("    {} {}{}: {}\n", sign, line.number,
+                     line.column == 0 ? "" : fmt::format(":{}", line.column),
+                     quoted_value(line.text));
 }
 
 // By their longest common subsequence. If that would take long, all lines between the first and the
@@ -61,10 +93,10 @@ std::string changed_lines(const value_lines& before, const value_lines& after) {
       ++row;
       ++column;
     } else if (has_both ? common(row + 1, column) >= common(row, column + 1) : row < rows) {
-      text += fmt::format("    - {}: {}\n", head + row + 1, quoted_value(before[head + row]));
+      text += changed_line('-', before[head + row]);
       ++row;
     } else {
-      text += fmt::format("    + {}: {}\n", head + column + 1, quoted_value(after[head + column]));
+      text += changed_line('+', after[head + column]);
       ++column;
     }
   }
@@ -76,19 +108,22 @@ std::string values_text(const messages::KvDifference& each) {
   const auto& before = each.before().value();
   const auto& after = each.after().value();
   const bool is_update = each.has_before() && each.has_after();
+  const bool is_known = each.before().unknown().empty() && each.after().unknown().empty();
   std::string flags;
-  if (each.has_after() && each.before().flags() != each.after().flags())
+  if (is_known && each.has_after() && each.before().flags() != each.after().flags())
     flags = fmt::format(" (flags {} -> {})", each.before().flags(), each.after().flags());
-  if (is_update && before == after)
+  if (is_known && is_update && before == after)
     return flags + "\n";
   const auto old_lines = lines_of_value(before);
   const auto new_lines = lines_of_value(after);
-  if (std::max(old_lines.size(), new_lines.size()) > 1 && messages::is_utf8(before) &&
+  if (is_known && std::max(old_lines.size(), new_lines.size()) > 1 && messages::is_utf8(before) &&
       messages::is_utf8(after))
     return flags + "\n" + changed_lines(old_lines, new_lines);
   if (is_update)
-    return fmt::format(": {} -> {}{}\n", quoted_value(before), quoted_value(after), flags);
-  return fmt::format(": {}{}\n", quoted_value(each.has_after() ? after : before), flags);
+    return fmt::format(": {} -> {}{}\n", value_text(each.before()), value_text(each.after()),
+                       flags);
+  return fmt::format(": {}{}\n", value_text(each.has_after() ? each.after() : each.before()),
+                     flags);
 }
 
 }  // namespace
@@ -96,6 +131,15 @@ std::string values_text(const messages::KvDifference& each) {
 std::string printable_key(const std::string& key) {
   auto quoted = messages::go_quote(key);
   return quoted.size() == key.size() + 2 && !key.empty() ? key : quoted;
+}
+
+std::string some_keys(const std::vector<std::string>& keys, std::size_t count) {
+  constexpr std::size_t shown_max = 5;
+  std::vector<std::string> shown;
+  for (std::size_t i = 0; i < std::min(keys.size(), shown_max); ++i)
+    shown.push_back(printable_key(keys[i]));
+  return fmt::format("{}{}", fmt::join(shown, ", "),
+                     count > shown.size() ? fmt::format(" and {} more", count - shown.size()) : "");
 }
 
 std::string diff_text(const difference_rows& differences, bool hides_values) {

@@ -1,7 +1,9 @@
 // Differences between keys, for a terminal. Pure.
 #pragma once
 
+#include <cstddef>
 #include <string>
+#include <vector>
 
 #include "messages/kv/kv_history.pb.h"
 
@@ -16,5 +18,7 @@ void hide_values(difference_rows& differences);
 std::string diff_summary(const difference_rows& differences);
 // As it is, or quoted if a terminal would not show it so.
 std::string printable_key(const std::string& key);
+// "a, b and 7 more", of `count` keys that begin with these.
+std::string some_keys(const std::vector<std::string>& keys, std::size_t count);
 
 }  // namespace troupe::gateway::cli

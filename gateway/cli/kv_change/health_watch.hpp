@@ -1,25 +1,21 @@
-// Counts a service's healthy instances before and after a change.
+// Reads the health of services before and after a change.
 #pragma once
 
 #include <chrono>
-#include <cstddef>
-#include <cstdint>
 #include <string>
+#include <vector>
 
 #include "gateway/cli/api_client.hpp"
+#include "gateway/cli/kv_change/watch_rules.hpp"
 
 namespace troupe::gateway::cli {
 
-struct healthy_count {
-  std::size_t instances = 0;  // whose checks all pass
-  std::uint64_t index = 0;
-};
-
 // Fails if ACLs hide an instance.
-messages::result<healthy_count> count_healthy(const api_client& client, const std::string& service);
+messages::result<service_health> read_health(const api_client& client, const std::string& service);
 
-// Returns the first count below `wanted`, or else the one at the end. Fails if it cannot tell.
-messages::result<healthy_count> watch_healthy(const api_client& client, const std::string& service,
-                                              std::size_t wanted, std::chrono::nanoseconds time);
+// Returns the first watch that fails, or null if none has by the end. Fails if it cannot tell.
+messages::result<const service_watch*> watch_health(const api_client& client,
+                                                    std::vector<service_watch>& services,
+                                                    std::chrono::nanoseconds time);
 
 }  // namespace troupe::gateway::cli

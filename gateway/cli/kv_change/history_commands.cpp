@@ -82,13 +82,27 @@ int kv_untrack(command_context& ctx) {
 
 int kv_purge(command_context& ctx) {
   std::optional<std::uint64_t> before;
-  ctx.flags.add("before", &before, "Keep the state at this index, and later changes.");
+  std::optional<std::string> key;
+  ctx.flags.add("before", &before, "Keep the state at this index, and later changes.")
+      .add("key", &key, "In place of PREFIX: delete only the old values of this key.");
   if (const auto done = ctx.parse())
     return *done;
   api_client::parameters query;
   if (before)
     query.emplace_back("before", std::to_string(*before));
-  return change_tracking(ctx, "DELETE", changes_path, std::move(query), "Purged the history of");
+  if (!key)
+    return change_tracking(ctx, "DELETE", changes_path, std::move(query), "Purged the history of");
+  if (key->empty() || !ctx.flags.rest().empty())
+    return wrong_usage(ctx, "give either a folder, or -key with a name");
+  const auto scope = key_scope(*key);
+  query.emplace_back("key", scope.name());
+  if (const auto response = ctx.client.expect("DELETE", changes_path, std::move(query)); !response)
+    return failed_kv_request(ctx, "Error purging " + scope_text(scope), response.error());
+  ctx.out(fmt::format(
+      "Success! Purged the old values of {}. Its current value, if any, enters the history with "
+      "its next change.\n",
+      scope_text(scope)));
+  return 0;
 }
 
 std::string changed_keys_text(const messages::KvChange& change) {
@@ -114,7 +128,8 @@ std::vector<std::string> history_row(const messages::KvChange& change) {
   return {std::to_string(change.index()),
           time,
           or_dash(change.kind()) +
-              (change.rollback_to() == 0 ? "" : fmt::format(" to {}", change.rollback_to())),
+              (change.rollback_to() == 0 ? "" : fmt::format(" to {}", change.rollback_to())) +
+              (change.undo_of() == 0 ? "" : fmt::format(" of {}", change.undo_of())),
           or_dash(messages::author_text(change)),
           or_dash(change.message()),
           or_dash(changed_keys_text(change))};
@@ -216,10 +231,11 @@ std::vector<command> kv_history_commands() {
        syntax::strict("[options] PREFIX"),
        "The keys stay. It needs the permissions of `$0 kv track`.", "$0 kv untrack app/",
        kv_untrack},
-      {"kv purge", "Delete the history of a prefix", syntax::strict("[options] PREFIX"),
+      {"kv purge", "Delete the history of a prefix or key", syntax::strict("[options] [PREFIX]"),
        "Deletes old values, as after a secret was written by mistake. The keys stay, and so does "
-       "the tracking. It needs the permissions of `$0 kv track`.",
-       "$0 kv purge app/\n$0 kv purge -before=407 app/", kv_purge},
+       "the tracking, so overwrite a secret first. It needs the permissions of `$0 kv track`.",
+       "$0 kv purge -key=app/db/password\n$0 kv purge app/\n$0 kv purge -before=407 app/",
+       kv_purge},
       {"kv history", "List the changes of a key or prefix",
        syntax::strict("[options] KEY_OR_PREFIX"),
        "Prints the latest changes with their index, time, author, message and keys: + is created, "

@@ -85,7 +85,7 @@ struct json_tree_handler {
   bool on_uint64(std::uint64_t /*number*/, text last, error& /*why*/) { return add_scalar(last); }
   bool on_double(double /*number*/, text last, error& /*why*/) { return add_scalar(last); }
   bool on_bool(bool is_true, error& /*why*/) { return add_scalar(is_true ? "true" : "false"); }
-  bool on_null(error& /*why*/) { return add_scalar("null"); }
+  bool on_null(error& /*why*/) { return add_scalar(""); }
 };
 
 }  // namespace

@@ -49,13 +49,20 @@ messages::KvScope folder_scope(std::string name) {
   return scope;
 }
 
+messages::KvScope key_scope(std::string name) {
+  if (name.starts_with('/'))
+    name.erase(0, 1);
+  messages::KvScope scope;
+  scope.set_name(std::move(name));
+  return scope;
+}
+
 messages::result<messages::KvScope> scope_argument(const command_context& ctx) {
   const auto& words = ctx.flags.rest();
   const auto folder = folder_scope(words.front());
   if (words.front().ends_with('/'))
     return folder;
-  messages::KvScope key;
-  key.set_name(folder.name().substr(0, folder.name().size() - 1));
+  const auto key = key_scope(words.front());
   // This only improves an error, so a lookup that fails decides nothing.
   if (has_changed_keys(latest_changes(ctx.client, key)) ||
       !has_changed_keys(latest_changes(ctx.client, folder)))
@@ -77,7 +84,7 @@ std::string scope_text(const messages::KvScope& scope) {
 int failed_kv_request(const terminal& with, std::string_view doing, const messages::failure& why) {
   failed_request(with, doing, why);
   if (why.http_status == 404)
-    with.err("This command needs an agent of troupe 0.13.0 or later.\n");
+    with.err("This command needs an agent of a later version of troupe.\n");
   if (why.reason == messages::reasons::would_empty_prefix)
     with.err("Give -force to delete them.\n");
   return 1;

@@ -10,6 +10,7 @@ namespace troupe::gateway::cli {
 
 // For a command that takes only folders, where a missing final slash is added. "/" is all keys.
 messages::KvScope folder_scope(std::string name);
+messages::KvScope key_scope(std::string name);
 // Of the command's only argument. Fails if it names a key without history beside a folder with one.
 messages::result<messages::KvScope> scope_argument(const command_context& ctx);
 

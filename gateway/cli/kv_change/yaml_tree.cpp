@@ -43,7 +43,9 @@ class yaml_reader {
           (event_.type == YAML_SCALAR_EVENT && event_.data.scalar.length == 0))
         continue;
       if (root)
-        return error("a second document begins; apply one at a time");
+        return error(
+            "a second document begins; apply one at a time, or store the whole file in one key "
+            "with -key");
       auto node = read_node(0);
       if (!node)
         return node;
@@ -105,7 +107,7 @@ class yaml_reader {
     config_node node{.line = event_.start_mark.line + 1};
     auto read = check_tag(tag);
     if (read && event_.type == YAML_SCALAR_EVENT)
-      read = read_scalar(tag.ends_with(":binary"), node);
+      read = read_scalar(tag, node);
     else if (read)
       read =
           event_.type == YAML_SEQUENCE_START_EVENT ? read_list(depth, node) : read_map(depth, node);
@@ -121,10 +123,14 @@ class yaml_reader {
     return made;
   }
 
-  messages::result<void> read_scalar(bool is_binary, config_node& node) const {
+  messages::result<void> read_scalar(const std::string& tag, config_node& node) const {
     node.text.assign(reinterpret_cast<const char*>(event_.data.scalar.value),
                      event_.data.scalar.length);
-    if (!is_binary)
+    constexpr std::string_view nulls[] = {"~", "null", "Null", "NULL"};
+    node.is_null = tag.ends_with(":null") ||
+                   (tag.empty() && event_.data.scalar.style == YAML_PLAIN_SCALAR_STYLE &&
+                    std::ranges::count(nulls, node.text) > 0);
+    if (!tag.ends_with(":binary"))
       return {};
     std::erase(node.text, ' ');
     auto bytes = messages::decode_base64(node.text);

@@ -9,6 +9,7 @@
 #include "gateway/http/kv/kv_key.hpp"
 #include "gateway/http/page.hpp"
 #include "gateway/http/write_endpoint.hpp"
+#include "messages/cluster/feature_level.hpp"
 #include "messages/command.pb.h"
 #include "messages/go_compat/go_duration.hpp"
 #include "messages/go_compat/go_quote.hpp"
@@ -20,6 +21,8 @@
 namespace troupe::gateway {
 
 namespace {
+
+constexpr const char* takes_no_body = "This request takes query parameters, and no body";
 
 m::failure bad_history_request(std::string why) {
   return {m::errc::bad_request, std::move(why)};
@@ -85,10 +88,12 @@ m::result<m::KvApply> parse_kv_apply(const api_request& http) {
     return scope.error();
   *change.mutable_scope() = *std::move(scope);
   if (is_rollback) {
-    const auto index = parse_positive(http, "to", true);
+    const auto undone = parse_positive(http, "change", false);
+    const auto index = undone ? parse_positive(http, "to", *undone == 0) : undone;
     if (!index)
       return index.error();
     change.set_rollback_to(*index);
+    change.set_undo_of(*undone);
   }
   // The servers check it too, but a request that is too large would not reach them.
   if (auto valid = m::validate_kv_apply(change); !valid)
@@ -156,8 +161,10 @@ api_response kv_values_read::render(m::KvValues& found, const api_request& http)
 
 m::result<m::Propose> parse_kv_tracking(const api_request& http, m::KvTrackingWrite::Verb verb) {
   if (!http.body.empty())
-    return bad_history_request("This request takes query parameters, and no body");
-  if (!http.has("prefix"))
+    return bad_history_request(takes_no_body);
+  if (const auto scope = http.has("key") ? parse_kv_scope(http) : m::KvScope(); !scope)
+    return scope.error();
+  if (!http.has("prefix") && !http.has("key"))
     return bad_history_request("Missing ?prefix");
   if (!m::is_utf8(http.value("prefix")))
     return bad_history_request("a tracked prefix must be UTF-8: track the folder above it");
@@ -167,7 +174,8 @@ m::result<m::Propose> parse_kv_tracking(const api_request& http, m::KvTrackingWr
   if (!before)
     return before.error();
   auto& write = *propose->mutable_command()->mutable_kv_tracking();
-  write.set_verb(verb);
+  write.set_verb(http.has("key") ? m::KvTrackingWrite::PURGE_KEY : verb);
+  write.set_key(std::string(http.value("key")));
   write.set_prefix(std::string(http.value("prefix")));
   write.set_max_bytes(*max_bytes);
   write.set_before(*before);
@@ -189,7 +197,10 @@ m::result<m::Propose> kv_change_write::parse(api_request& http) {
   auto change = propose ? parse_kv_apply(http) : propose.error();
   if (!change)
     return change.error();
-  *propose->mutable_command()->mutable_kv_apply() = *std::move(change);
+  auto& command = *propose->mutable_command();
+  auto* field = m::needs_kv_review(*change) ? command.mutable_level_10_kv_apply()
+                                            : command.mutable_kv_apply();
+  *field = *std::move(change);
   return propose;
 }
 
@@ -209,7 +220,29 @@ m::result<m::KvPlanQuery> kv_change_dry_run::parse(api_request& http) {
 }
 
 api_response kv_change_dry_run::render(m::KvPlan& plan, const api_request& http) {
+  if (http.has("change") && !plan.can_undo())
+    return render_failure(m::needs_finalized_upgrade());
   return json_response(plan, http.pretty);
+}
+
+m::result<m::Propose> kv_resolve_write::parse(api_request& http) {
+  if (!http.body.empty())
+    return bad_history_request(takes_no_body);
+  auto propose = write_request<m::Propose>(http);
+  auto scope = propose ? parse_kv_scope(http) : propose.error();
+  const auto change = scope ? parse_positive(http, "change", false) : scope.error();
+  if (!change)
+    return change.error();
+  auto& resolve = *propose->mutable_command()->mutable_kv_resolve();
+  *resolve.mutable_scope() = *std::move(scope);
+  resolve.set_reverts(http.path.ends_with("/revert"));
+  resolve.set_change(*change);
+  return propose;
+}
+
+api_response kv_resolve_write::render(m::CommandResult& outcome, const api_request& http) {
+  return outcome.error().empty() ? json_response(outcome.kv_resolved(), http.pretty)
+                                 : refusal_response(outcome);
 }
 
 }  // namespace troupe::gateway

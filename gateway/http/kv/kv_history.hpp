@@ -56,4 +56,10 @@ struct kv_change_dry_run : kv_history_endpoint<m::KvPlanQuery> {
   static api_response render(reply& plan, const api_request& http);
 };
 
+// Accepts or reverts, by the path.
+struct kv_resolve_write : kv_history_endpoint<m::Propose> {
+  static m::result<message> parse(api_request& http);
+  static api_response render(reply& outcome, const api_request& http);
+};
+
 }  // namespace troupe::gateway

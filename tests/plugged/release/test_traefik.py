@@ -1,11 +1,12 @@
-"""Traefik with `connectAware` is a mesh client: it finds a service's sidecar in the catalog, and calls it with a leaf certificate."""
+"""Traefik as a mesh client, which calls a service's sidecar with a leaf certificate, and with its configuration in keys."""
 
 import contextlib
 import http.client
+import json
 
 from plugged import policies
 from plugged.program import SECONDS, from_conda_forge
-from support.access import token_for
+from support.access import ROOT, run, token_for
 from support.agent import answer, wait_for
 from support.mesh_proxy import mesh
 from support.mesh_traffic import intentions
@@ -47,3 +48,42 @@ def test_traefik_follows_intentions_and_health(agent, programs, instances, tmp_p
 
         intentions(agent, "web", {"traefik": "deny"})
         wait_for_status(502, "the denial")
+
+
+def test_traefik_routes_from_the_keys_as_from_the_file_or_the_apply_has_warned(agent, programs):
+    def config(tls, **router):
+        routers = {"web": {"rule": "Host(`web`)", "service": "api@internal", "entryPoints": ["web"], "tls": tls, **router}}
+        return json.dumps({"http": {"routers": routers, "middlewares": {"admins": {"ipAllowList": {"sourceRange": allowed}}}}})
+
+    def loaded():
+        with contextlib.closing(http.client.HTTPConnection("127.0.0.1", port, timeout=SECONDS)) as connection:
+            connection.request("GET", "/api/rawdata")
+            return answer(connection.getresponse())
+
+    def effective(provider):
+        found = loaded().json()
+        router, middleware = found["routers"][f"web@{provider}"], found["middlewares"][f"admins@{provider}"]
+        return "tls" in router, router["entryPoints"], middleware["ipAllowList"]
+
+    def apply(text):
+        done = run(agent, "kv apply", "-prefix=traefik/", "-", input=text)
+        assert done.returncode == 0, done.stderr
+        return done.stderr
+
+    allowed = ["127.0.0.1/32", "127.0.0.2/32"]
+    assert "traefik/http/routers/web/tls is an empty map" in apply(config({}, entryPoints=["web", "traefik"]))
+    allowed = allowed[:1]
+    traefik, port = programs("traefik", path=from_conda_forge("integrations", "traefik")), free_port()
+    traefik.start(
+        "--global.checkNewVersion=false",
+        "--api.insecure",
+        f"--entryPoints.traefik.address=127.0.0.1:{port}",
+        f"--entryPoints.web.address=127.0.0.1:{free_port()}",
+        f"--providers.file.filename={traefik.write('dynamic.yaml', config({}))}",
+        f"--providers.consul.endpoints=127.0.0.1:{agent.port}",
+        f"--providers.consul.token={ROOT}",
+    )
+    wait_for(lambda: all(f"web@{each}" in loaded().text for each in ("file", "consul")), SECONDS, what="both providers")
+    assert effective("file")[0] and not effective("consul")[0]
+    assert "empty map" not in apply(config(True))
+    wait_for(lambda: effective("consul") == effective("file"), SECONDS, what="the same router")

@@ -355,12 +355,15 @@ def test_heartbeats_stay_out_of_the_history_of_the_whole_store(site):
     index = site.get("kv/app/a").json()[0]["ModifyIndex"]
     site.start().logs(SYNCED)
     succeeds("kv put", "app/a", "second")
-    assert ".lock" not in succeeds("kv history", "/") + succeeds("kv get", "-recurse", f"-at={index}", "/")
+    lock, heartbeats = f"troupe/sync/{NODE}/.lock", set()
+    wait_for(lambda: heartbeats.add(site.get(f"kv/{lock}?raw").text) or len(heartbeats - {"none"}) > 1, 60, what="two heartbeats")
+    assert succeeds("kv history", "/").count(".lock") == 2, "the lock's creation, and its first heartbeat"
+    assert ".lock" not in succeeds("kv get", "-recurse", f"-at={index}", "/")
     succeeds("kv rollback", f"-to={index}", "/")
     assert succeeds("kv get", "app/a") == "first\n"
     assert "Give -force" in run(site.server, "kv rollback", f"-to={index - 1}", "/").stderr
     succeeds("kv apply", "-prune", "-force", "-prefix=/", "-", input='{"b": "1"}')
-    assert site.get("kv/?keys").json() == ["b", f"troupe/sync/{NODE}/.lock"]
+    assert site.get("kv/?keys").json() == ["b", lock]
 
 
 @pytest.mark.long

@@ -14,6 +14,7 @@ from support.upgrades import (
     FINALIZE,
     HISTORY_TABLES,
     STATUS,
+    check_kv_apply_at_level_9,
     check_level_8_is_refused,
     check_level_8_works,
     check_level_9_is_refused,
@@ -123,6 +124,16 @@ def test_quotas_wait_for_finalizing_after_0_13_0(agents, tmp_path):
     assert server.put("/v1/snapshot", with_quota).status == 200
     assert server.put("/v1/kv/level10/a").status == 413
     check_level_10_works(server)
+
+
+def test_kv_apply_works_before_finalizing_after_0_13_0(agents, tmp_path):
+    server, newer = server_on(agents, "release_0_13_0", tmp_path / "data"), agents()
+    check_kv_apply_at_level_9(server)
+    for value in "12":
+        assert newer.put("/v1/kv-history/tracked?prefix=a/").status == newer.put("/v1/kv/a/a", value).status == 200
+    assert run(newer, "kv purge", "-key=a/a").returncode == 0
+    refusal(server, "/v1/snapshot", "upgrade_not_finalized", newer.get("/v1/snapshot").body)
+    assert level_and_rollback(server) == (9, "possible")
 
 
 def test_a_snapshot_has_the_tables_of_0_12_0_until_a_prefix_is_tracked(agents, at_level_8):

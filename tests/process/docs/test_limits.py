@@ -79,6 +79,7 @@ CASES = [
     ("kv_key_bytes_max", 16384, lambda a, n: a.put("/v1/kv/" + "k" * n, "v"), 500, "16384 bytes"),
     ("kv_change_keys_max", 50_000, lambda a, n: planned(a, Entries=[{"Key": f"plan/{i}"} for i in range(n)]), 413, "can have 50000"),
     ("kv_change_message_bytes_max", 1024, lambda a, n: planned(a, Message="m" * n), 400, "1024 bytes"),
+    ("kv_watched_services_max", 64, lambda a, n: planned(a, Watch={"Services": [{"Name": "a"}] * n, "For": "1s"}), 400, "64 services"),
     ("kv_tracked_prefix_bytes_max", 256, lambda a, n: a.put(f"/v1/kv-history/tracked?prefix={'p' * (n - 1)}/"), 400, "256 bytes"),
     ("kv_quota_prefix_bytes_max", 256, lambda a, n: a.put(f"/v1/kv-quota?max-keys=1&prefix={'p' * (n - 1)}/"), 400, "256 bytes"),
     ("txn_operations_max", 128, lambda a, n: a.put("/v1/txn", [{"KV": {"Verb": "set", "Key": "t"}}] * n), 413, "too many operations"),

@@ -115,6 +115,7 @@ COMMANDS = {
     "kv delete": key, "kv export": key, "kv get": key, "kv list": key, "kv import": lambda *_: [b"-"],
     "kv apply": kv_input, "kv rollback": at_index(b"-to"), "kv diff": at_index(b"-change"), "kv history": loose_scope,
     "kv track": loose_scope, "kv untrack": loose_scope, "kv purge": loose_scope, "kv quota": loose_scope,
+    "kv accept": loose_scope, "kv revert": loose_scope,
     "kv put": lambda f, _: [loose_key(f), f.text(b"-", b"abc")],
     "leave": None,  # ends the agent, so it comes last: see test_every_input.py
     "lock": child_under_lock, "maint": texts, "members": texts, "monitor": texts,

@@ -142,15 +142,21 @@ def change_options(f):
 def kv_change(f):
     def entry():
         return {"Key": f.word(LOOSE + f.text()), **f.each_of({
-            "Value": lambda: f.word(b"YWJj", b"ZA=="), "Flags": f.number, "Delete": f.flag,
+            "Value": lambda: f.word(b"YWJj", b"ZA=="), "Flags": f.number, "Delete": f.flag, "Origin": f.word,
             "ExpiresAt": lambda: f.word(b"2001-02-03T04:05:06Z", b"2200-01-01T00:00:00Z")})}
 
-    return {"Entries": f.several(entry), **f.each_of({"Prune": f.flag}), **change_options(f)}
+    def watch():
+        services = f.several(lambda: {"Name": f.word(), "Expected": f.number()})
+        return {"Services": services, "For": f.duration(), **f.each_of({"Undone": f.flag, "Index": f.number})}
+
+    return {"Entries": f.several(entry), **f.each_of({"Prune": f.flag, "Watch": watch}), **change_options(f)}
 
 
 ROUTES = {
     "/v1/kv/": route(key, PUT=value),
     "/v1/kv-apply": route(required=loose_scope(), PUT=kv_change),
+    "/v1/kv-apply/accept": route(required=loose_scope()),
+    "/v1/kv-apply/revert": route(required=loose_scope()),
     "/v1/kv-history/rollback": route(required=loose_scope(b"to"), PUT=change_options),
     "/v1/kv-history/tracked": route(required=tracked_prefix),
     "/v1/kv-quota": route(required=tracked_prefix),

@@ -1,13 +1,12 @@
-"""`kv apply`: its inputs, its refusals, and -watch-service."""
+"""`kv apply`: its inputs and its refusals."""
 
 import json
-import subprocess
 
 import pytest
 
-from support.access import DENY, ROOT, ask, run, token_for
-from support.agent import BINARY, wait_for
-from support.kv_history import apply, changes, reason, stored, succeeded, track
+from support.access import run
+from support.agent import wait_for
+from support.kv_history import apply, apply_file, changes, reason, stored, succeeded, track
 
 YAML = """\
 # Settings
@@ -32,7 +31,7 @@ JSON = """{
 }
 """
 KEYS = {"defaults/retry": "no", "defaults/version": "1.10", "db/retry": "no", "db/version": "007", "db/hosts/0": "a"}
-KEYS |= {"db/hosts/1": "grüße 😀", "db/motd": "one\ntwo\n", "db/empty": "", "db/none": "null"}
+KEYS |= {"db/hosts/1": "grüße 😀", "db/motd": "one\ntwo\n", "db/empty": "", "db/none": ""}
 SAVED = {
     "plain": str.encode,
     "no final line feed": lambda text: text.rstrip().encode(),
@@ -67,10 +66,6 @@ BAD = [
 @pytest.fixture
 def server(agents):
     return agents()
-
-
-def apply_file(agent, file, *flags, prefix="app/", **more):
-    return run(agent, "kv apply", f"-prefix={prefix}", *flags, file, **more)
 
 
 def written(file, text):
@@ -176,96 +171,7 @@ def test_a_lock_or_a_concurrent_change_writes_nothing(server):
     session = wait_for(lambda: (found := server.put("/v1/session/create")).status == 200 and found.json()["ID"], what="a session")
     digest = succeeded(apply(server, "app/", wanted, query={"dry_run": ""}))["Digest"]
     assert server.put(f"/v1/kv/app/c?acquire={session}", "leader").text == "true"
-    refused = apply(server, "app/", wanted, Prune=True)
+    refused = apply(server, "app/", wanted | {"app/c": "mine"}, Prune=True)
     assert reason(refused) == "key_locked" and "app/c" in refused.text and stored(server, "app/")["app/a"] == "old"
     # Neither the lock nor the write concerns a change that leaves that key alone.
     succeeded(apply(server, "app/", wanted, Digest=digest))
-
-
-def set_health(agent, node, status):
-    instance = {"Service": {"Service": "web"}, "Check": {"Name": "up", "ServiceID": "web", "Status": status}}
-    assert ask(agent, "PUT", "/v1/catalog/register", ROOT, {"Node": node, "Address": "127.0.0.9", **instance}).status == 200
-
-
-@pytest.fixture
-def guarded(agents, tmp_path):
-    """The server, a token with the least permissions, and a function that returns a running apply once it watches."""
-    server = agents(config=DENY)
-    wait_for(lambda: ask(server, "GET", "/v1/acl/token/self", ROOT).status == 200, what="the management token")
-    for node in "ab":
-        set_health(server, node, "passing")
-    succeeded(apply(server, "app/", {"app/a": "old", "app/pruned": "1"}))
-    token = token_for(server, 'key_prefix "app/" { policy = "write" } service "web" { policy = "read" } node_prefix "" { policy = "read" }')
-    file = written(tmp_path / "app.yaml", "a: new\nadded: 1\n")
-
-    def start(*flags):
-        command = [BINARY, "kv", "apply", f"-http-addr=127.0.0.1:{server.port}", f"-token={token['SecretID']}", "-prefix=app/", "-prune"]
-        process = subprocess.Popen(
-            [*command, "-watch-service=web", *flags, file], stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True
-        )
-        assert any(line.startswith("Watching") for line in process.stdout)
-        return process
-
-    return server, token, start
-
-
-def outcome(process):
-    text = process.communicate(timeout=90)[0]
-    return process.returncode, text
-
-
-def test_a_loss_of_health_undoes_only_that_change(guarded):
-    server, _, start = guarded
-    process = start("-tolerate=1")
-    ask(server, "PUT", "/v1/kv/app/theirs", ROOT, "1")
-    for node in "ab":
-        set_health(server, node, "critical")
-    code, text = outcome(process)
-    assert code == 2 and "from 2 to 0" in text
-    assert stored(server, "app/") == {"app/a": "old", "app/pruned": "1", "app/theirs": "1"}
-
-
-def test_a_healthy_service_keeps_the_change(guarded):
-    server, _, start = guarded
-    process = start("-for=2s", "-tolerate=1")
-    set_health(server, "a", "critical")
-    assert outcome(process) == (0, "web has stayed healthy.\n") and stored(server, "app/") == {"app/a": "new", "app/added": "1"}
-
-
-def test_a_restart_of_the_agent_is_no_alarm(guarded):
-    server, _, start = guarded
-    process = start("-for=3s")
-    server.kill()
-    server.start()
-    assert outcome(process)[0] == 0
-
-
-@pytest.mark.parametrize("mishap", ["another writer", "ACL not found", "Cannot tell"])
-def test_nothing_more_changes_if_it_cannot_tell_or_undo(guarded, mishap):
-    server, token, start = guarded
-    process = start()
-    if mishap == "another writer":
-        ask(server, "PUT", "/v1/kv/app/added", ROOT, "theirs")
-        set_health(server, "a", "critical")
-    elif mishap == "ACL not found":
-        ask(server, "DELETE", f"/v1/acl/token/{token['AccessorID']}", ROOT)
-    else:
-        server.kill()
-    code, text = outcome(process)
-    if mishap == "Cannot tell":
-        server.start()
-    assert code == 3 and mishap in text and stored(server, "app/")["app/a"] == "new"
-
-
-def test_a_service_that_cannot_be_watched_stops_the_change(guarded):
-    server, _, _ = guarded
-    partly = token_for(server, 'key_prefix "" { policy = "write" } service "web" { policy = "read" } node "a" { policy = "read" }')
-    for flags, token, cause in [
-        (["-watch-service=wbe"], ROOT, "0 healthy instances"),
-        (["-watch-service=web", "-tolerate=2"], ROOT, "no loss could be noticed"),
-        (["-watch-service=web"], partly["SecretID"], "ACLs hide instances"),
-        (["-for=1m"], ROOT, "need -watch-service"),
-    ]:
-        done = apply_file(server, "-", *flags, input="a: new", token=token)
-        assert done.returncode == 1 and cause in done.stderr
-    assert stored(server, "app/")["app/a"] == "old"

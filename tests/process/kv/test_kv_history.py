@@ -61,7 +61,9 @@ def test_every_writer_is_recorded_and_no_secret(server):
     # Neither an expired key nor a lock comes back.
     (_, leased, _, locked, *_) = changes(server, "app/")
     assert succeeded(history_request(server, "PUT", "rollback", "app/", to=leased["Index"]))["Differences"] == []
-    succeeded(history_request(server, "PUT", "rollback", "app/", to=locked["Index"]))
+    plan = succeeded(history_request(server, "PUT", "rollback", "app/", to=locked["Index"]))
+    assert (plan["Differences"], plan["Skipped"]) == ([], [{"Key": "app/lock", "Reason": "held"}])
+    succeeded(history_request(server, "PUT", "rollback", "app/lock", to=locked["Index"]))
     assert "Session" not in ask(server, "GET", "/v1/kv/app/lock", ROOT).json()[0]
 
 

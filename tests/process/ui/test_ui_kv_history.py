@@ -150,6 +150,24 @@ def test_rollback_to_an_entered_index_warns_before_it_empties_the_folder(tab):
     assert stored(tab, "new/") == {}
 
 
+def test_undo_keeps_later_changes_and_names_a_purged_key(tab):
+    track(tab, "undo/")
+    apply(tab, "undo/", {"a": "1", "password": "leaked"})
+    second = apply(tab, "undo/", {"a": "2", "password": "new"})
+    apply(tab, "undo/", {"b": "later"})
+    assert tab.api("kv-history/changes?key=undo/password", method="DELETE")
+    tab.open("#/history/undo/")
+    tab.click(f"Undo {second}")
+    tab.shows("undo/password is left alone: purged from the history.")
+    tab.accept()
+    tab.row(f"rollback of {second}")
+    assert stored(tab, "undo/") == {"a": "1", "b": "later", "password": "new"}
+    tab.open("#/history/undo/password")
+    tab.click("Diff")
+    tab.shows("A value is not kept: purged from the history.")
+    tab.click("Close")
+
+
 def test_binary_keys_and_values_and_flags(tab):
     track(tab, "raw/")
     path = "kv/raw/names/" + urllib.parse.quote(b"caf\xe9")

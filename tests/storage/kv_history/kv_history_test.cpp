@@ -10,6 +10,7 @@
 #include "storage/cluster/state_hash.hpp"
 #include "storage/kv/tables.hpp"
 #include "storage/kv_history/read_history.hpp"
+#include "storage/kv_history/review_rows.hpp"
 #include "storage/kv_history/tracking_rows.hpp"
 #include "storage/meta.hpp"
 #include "storage/timeline/tables.hpp"
@@ -174,6 +175,139 @@ TEST_F(kv_history_test, every_kept_index_reads_as_it_was_on_every_server) {
   ASSERT_TRUE(other.log().append(entries) && other.machine().apply(entries));  // in one batch
   const std::atomic<bool> cancelled = false;
   EXPECT_EQ(hash_state(store.read(), cancelled), hash_state(other.read(), cancelled));
+}
+
+m::Command locking(m::KvWrite::Verb verb, const std::string& key, const std::string& value) {
+  auto command = kv(verb, key, value);
+  command.mutable_kv()->mutable_entry()->set_session("s");
+  return command;
+}
+
+// Keys are locked, rewritten, released, purged, pruned and undone.
+class kv_review_test : public kv_history_test {
+ protected:
+  kv_review_test() {
+    m::Command node;
+    node.mutable_register_()->set_node("n1");
+    node.mutable_register_()->set_address("10.0.0.1");
+    m::Command session;
+    session.mutable_session_create()->mutable_session()->set_id("s");
+    session.mutable_session_create()->mutable_session()->set_node("n1");
+    m::Command of_level_10;
+    of_level_10.mutable_kv_resolve();
+    store.run_all({of_level_10, node, session, track("app/")});
+  }
+
+  key_values held() const {
+    auto found = current("app/");
+    std::erase_if(found, [&](const auto& each) {
+      return read_kv_entry(store.read(), each.first).entry->session().empty();
+    });
+    return found;
+  }
+
+  m::Command random_write(const std::string& key, std::uint64_t past) {
+    const auto value = std::to_string(random() % 3);
+    auto change = rollback("app/", 0);
+    switch (random() % 9) {
+      case 0:
+        return kv(m::KvWrite::DELETE, key);
+      case 1:
+      case 2:
+        return locking(m::KvWrite::LOCK, key, value);
+      case 3:
+        return locking(m::KvWrite::UNLOCK, key, value);
+      case 4:
+        return rollback("app/", past);
+      case 5:
+        change.mutable_kv_apply()->set_undo_of(past);
+        return change;
+      case 6:
+        change.mutable_kv_apply()->set_prune(true);
+        return change;
+      default:
+        return put(key, value);
+    }
+  }
+
+  void expect_values(std::uint64_t index, const key_values& state, const key_values& locks) {
+    m::KvValuesQuery query;
+    *query.mutable_scope() = scope_of("app/");
+    query.set_at(index);
+    m::KvValues out;
+    ASSERT_TRUE(read_kv_values(store.read(), query, {}, out));
+    ASSERT_EQ(static_cast<std::size_t>(out.entries_size()), state.size()) << index;
+    for (const auto& each : out.entries()) {
+      if (each.unknown().empty())
+        EXPECT_EQ(each.value(), state.at(each.key())) << index;
+      else if (each.unknown() == m::kv_skip_reasons::held)
+        EXPECT_TRUE(locks.contains(each.key())) << index;
+      else
+        EXPECT_TRUE(each.key() == "app/secret" && each.value().empty()) << index;
+    }
+  }
+
+  std::mt19937 random{125};  // NOLINT(cert-msc32-c,cert-msc51-cpp): repeatable
+};
+
+TEST_F(kv_review_test, no_change_touches_a_held_key_and_known_values_are_exact) {
+  const std::array<std::string, 3> keys = {"app/a", "app/" + std::string(600, 'x'), "app/secret"};
+  auto purge = tracking(m::KvTrackingWrite::PURGE_KEY, "");
+  purge.mutable_kv_tracking()->set_key("app/secret");
+  std::map<std::uint64_t, std::pair<key_values, key_values>> states;
+  for (int step = 0; step < 600; ++step) {
+    const auto locks = held();
+    const auto command = step % 100 == 99 ? purge
+                                          : random_write(keys.at(random() % keys.size()),
+                                                         store.index() - random() % 4);
+    store.run(command);
+    if (command.has_kv_apply()) {
+      ASSERT_EQ(held(), locks) << step;
+    }
+    states[store.index()] = {current("app/"), held()};
+    if (step % 25 != 24)
+      continue;
+    for (const auto& [index, state] : states)
+      expect_values(index, state.first, state.second);
+  }
+  store.run(tracking(m::KvTrackingWrite::PURGE, "app/"));
+  EXPECT_EQ(tracked("app/").bytes(), 0U);
+  store.run(tracking(m::KvTrackingWrite::UNTRACK, "app/"));
+  EXPECT_EQ(rows_in<kv_history_table>(), 0U);
+}
+
+TEST_F(kv_review_test, heartbeats_do_not_displace_history) {
+  for (int i = 0; i < 100; ++i)
+    store.run(locking(m::KvWrite::LOCK, "app/leader", std::to_string(i)));
+  EXPECT_EQ(tracked("app/").changes(), 2U);
+  store.run(tracking(m::KvTrackingWrite::UNTRACK, "app/"));
+  EXPECT_EQ(rows_in<kv_history_table>(), 0U);
+}
+
+TEST_F(kv_review_test, an_undone_watch_lapses_and_the_oldest_goes_at_the_limit) {
+  const auto watched = [](const std::string& key) {
+    auto command = rollback(key, 0);
+    command.mutable_kv_apply()->add_entries()->set_key(key);
+    command.mutable_kv_apply()->mutable_watch()->add_services()->set_name("web");
+    return command;
+  };
+  const auto is_recorded = [&](const std::string& key) {
+    return read_watch(store.read(), scope_of(key), store.written_at_ms * 1'000'000).has_value();
+  };
+  store.run_all({watched("app/pending"), watched("app/undone")});
+  store.run(rollback("app/", store.index() - 1));
+  EXPECT_TRUE(is_recorded("app/undone"));
+  store.written_at_ms += 3'601'000;
+  EXPECT_TRUE(is_recorded("app/pending") && !is_recorded("app/undone"));
+
+  std::vector<m::Command> more;
+  for (std::size_t i = 1; i < m::limits::kv_watches_max; ++i)
+    more.push_back(watched(std::to_string(i)));
+  store.run_all(more);
+  EXPECT_TRUE(is_recorded("app/pending"));
+  store.run(watched("last"));
+  EXPECT_FALSE(is_recorded("app/pending"));
+  EXPECT_EQ(rows_in<kv_watch_table>(), m::limits::kv_watches_max);
 }
 
 TEST_F(kv_history_test, untracked_keys_and_ended_tracking_leave_no_row) {

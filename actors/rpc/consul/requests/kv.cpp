@@ -92,7 +92,7 @@ void add_kv_rows(request_table& table) {
   table.coded("verb entry=DirEnt", write_key);
   table.has_fields<m::KvEntry>("LockIndex Key Flags Value Session");
   table.refuse("a stream of KV changes", "KvChangesQuery KvNewsQuery");
-  table.refuse("kv apply or rollback", "KvApply KvPlanQuery");
+  table.refuse("kv apply or rollback", "KvApply KvPlanQuery KvResolve");
   table.refuse("KV quotas", "KvQuotaWrite KvQuotasQuery");
   table.refuse("KV history",
                "KvTrackingWrite KvHistoryTrim KvTrackingsQuery KvHistoryQuery KvDiffQuery "

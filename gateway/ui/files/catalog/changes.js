@@ -14,6 +14,8 @@ const kv_events = {
   tracked: "now tracked",
   untracked: "no longer tracked",
   purged: "history purged",
+  accepted: "changes accepted",
+  reverted: "replicated again",
 };
 
 /** @param {any} entry */

@@ -20,6 +20,7 @@ import {difference_list, is_folder, roll_back, scope_of} from "./rollback.js";
  * @property {string} Description
  * @property {string} Message
  * @property {number} [RollbackTo]
+ * @property {number} [UndoOf]
  * @property {{Key: string, KeyBytes?: string, Action: string}[] | null} Keys The first of KeyCount.
  * @property {number} KeyCount
  */
@@ -37,7 +38,8 @@ const folder_of = name => name.slice(0, name.lastIndexOf("/") + 1);
 const time_of = ({Time}) => h("time", {datetime: Time, title: Time}, at(Time));
 
 /** @param {Change} change */
-const kind_of = ({Kind, RollbackTo}) => (RollbackTo ? `${Kind} to ${RollbackTo}` : Kind);
+const kind_of = ({Kind, RollbackTo, UndoOf}) =>
+  Kind + (RollbackTo ? ` to ${RollbackTo}` : "") + (UndoOf ? ` of ${UndoOf}` : "");
 
 /**
  * Descriptions are not unique, so the accessor ID is always shown.
@@ -223,6 +225,10 @@ class HistoryPage {
         {class: "buttons"},
         // The state just before a snapshot restore is unknown.
         change.Kind !== "restore" && button("Diff", () => this.show_diff(change).catch(notify_error)),
+        change.Kind !== "restore" &&
+          this.rollback_button(`Undo ${change.Index}`, this.name, () =>
+            roll_back(this.name, change.Index, this.frame, true),
+          ),
         this.rollback_button(`Roll back to ${change.Index}`, this.name, () =>
           roll_back(this.name, change.Index, this.frame),
         ),

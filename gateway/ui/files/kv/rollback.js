@@ -7,8 +7,9 @@ import {datacenter, here} from "../core/route.js";
 import {diff} from "../editor/diff.js";
 import {as_hex, as_text, from_base64} from "./value.js";
 
-/** @typedef {{Value: string | null, Flags: number | bigint}} Value */
-/** @typedef {{Key: string, KeyBytes?: string, Before: Value | null, After: Value | null}} Difference */
+/** @typedef {{Value: string | null, Flags: number | bigint, Unknown?: string}} Value */
+/** @typedef {{Key: string, KeyBytes?: string, Before: Value | null, After: Value | null, ReplicaOf?: string}} Difference */
+/** @typedef {{Key: string, KeyBytes?: string, Reason: string}} Skipped */
 
 const keys_per_page = 100;
 const expanded_max = 5; // other diffs are computed when they are opened
@@ -22,8 +23,13 @@ export const scope_of = name => `${is_folder(name) ? "prefix" : "key"}=${part(na
 /** @param {Difference} difference */
 const action_of = ({Before, After}) => (!Before ? "created" : After ? "updated" : "deleted");
 
+/** @param {string} reason */
+const skip_text = reason => (reason === "held" ? "held by a session" : "purged from the history");
+
 /** @param {Difference} difference */
 function value_diff({Before, After}) {
+  const unknown = Before?.Unknown ?? After?.Unknown;
+  if (unknown) return [note(`A value is not kept: ${skip_text(unknown)}.`)];
   const values = [Before, After].map(each => from_base64(each?.Value));
   const texts = values.map(as_text);
   const is_binary = texts.includes(null);
@@ -64,25 +70,40 @@ export function difference_list(differences) {
   return [h("p", {}, `${plural(differences.length, "key")}: ${counts.join(", ")}.`), list, more];
 }
 
+/** @param {Difference[]} differences @param {Skipped[]} skipped */
+function plan_warnings(differences, skipped) {
+  const source = differences.find(each => each.ReplicaOf)?.ReplicaOf;
+  const shown = skipped.slice(0, expanded_max);
+  const texts = [
+    source && ["Keys that are replicated from ", user_text(source), " may stop following it."],
+    ...shown.map(each => [user_text(key_of(each)), ` is left alone: ${skip_text(each.Reason)}.`]),
+    skipped.length > shown.length && `So are ${plural(skipped.length - shown.length, "more key")}.`,
+  ];
+  return texts.map(text => text && h("p", {class: "callout warning-note"}, text));
+}
+
 /**
  * Shows a dry run, and on confirmation writes exactly that.
  * @param {string} name @param {number} index @param {import("../core/frame.js").Frame} frame
+ * @param {boolean} [is_undo] Undoes only the change at that index.
  */
-export async function roll_back(name, index, frame) {
+export async function roll_back(name, index, frame, is_undo = false) {
   const {dc} = here;
-  const path = `kv-history/rollback?${scope_of(name)}&to=${index}`;
+  const path = `kv-history/rollback?${scope_of(name)}&${is_undo ? "change" : "to"}=${index}`;
   const preview = h("div");
   const message = h("input", {autocomplete: "off"});
-  const unchanged = `Nothing differs from index ${index}.`;
+  const unchanged = is_undo ? `Change ${index} has nothing left to undo.` : `Nothing differs from index ${index}.`;
 
   /** @param {boolean} force @returns {Promise<{Digest: string, Force: boolean, is_empty: boolean}>} */
   async function dry_run(force = false) {
     try {
-      const {Digest, Differences} = await write("PUT", `${path}&dry-run`, {Force: force}, {dc, dry_run: true});
+      const planned = await write("PUT", `${path}&dry-run`, {Force: force}, {dc, dry_run: true});
+      const {Digest, Differences, Skipped} = planned;
       const is_empty = !Differences?.length;
       const warning = force && h("p", {class: "callout error"}, "This deletes every key in the folder.");
-      fill(preview, warning, is_empty ? note(unchanged) : difference_list(Differences));
-      return {Digest, Force: force, is_empty};
+      const others = plan_warnings(Differences ?? [], Skipped ?? []);
+      fill(preview, warning, others, is_empty ? note(unchanged) : difference_list(Differences));
+      return {Digest, Force: force, is_empty: is_empty && !Skipped};
     } catch (error) {
       if (force || !has_reason(error, "would_empty_prefix")) throw error;
       return dry_run(true);
@@ -102,10 +123,12 @@ export async function roll_back(name, index, frame) {
       throw new Error("Nothing was written: someone else has changed these keys. Review the new preview above.");
     }
   };
+  const goal = is_undo ? `before change ${index}, only for its keys` : `at index ${index}`;
   const content = [
-    h("p", {}, "Return ", user_text(name || "all keys"), ` in ${datacenter()} to the state at index ${index}.`),
+    h("p", {}, "Return ", user_text(name || "all keys"), ` in ${datacenter()} to the state ${goal}.`),
     preview,
     h("div", {class: "spaced"}, field("Message (optional)", message)),
   ];
-  await dialog(`Roll back to index ${index}?`, content, {action: "Roll back", danger: true, wide: true, submit});
+  const [title, action] = is_undo ? [`Undo change ${index}?`, "Undo"] : [`Roll back to index ${index}?`, "Roll back"];
+  await dialog(title, content, {action, danger: true, wide: true, submit});
 }
