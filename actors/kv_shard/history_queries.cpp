@@ -47,6 +47,11 @@ m::result<void> read_history(const read_transaction& txn, const m::KvPlanQuery& 
   if (auto watch = storage::read_watch(txn, scope, change.now());
       watch && view.may_read(resource::key, scope.name()))
     *out.mutable_watch() = *std::move(watch);
+  // A hidden service keeps its place, or a rerun would end its watch without having watched it.
+  for (int i = 0; i < out.watch().services_size(); ++i) {
+    if (!view.may_read(resource::service, out.watch().services(i).name()))
+      out.mutable_watch()->mutable_services(i)->Clear();
+  }
   return storage::plan_kv_change(txn, change, storage::shown_index(txn), out);
 }
 

@@ -44,7 +44,17 @@ m::result<void> authorize_change(const asking& who, const m::KvApply& change, ac
 m::result<void> command_rule<m::KvApply>::validate(m::KvApply& command,
                                                    const router::settling& here) {
   command.set_now(here.unix_now_ns ? here.unix_now_ns() : 0);
-  return m::validate_kv_apply(command);
+  command.clear_replicated();
+  if (auto valid = m::validate_kv_apply(command); !valid)
+    return valid;
+  for (const auto& [prefix, source] : here.replicated_prefixes) {
+    if (!m::covers(command.scope(), prefix) && !command.scope().name().starts_with(prefix))
+      continue;
+    auto& replicated = *command.add_replicated();
+    replicated.set_key(prefix);
+    replicated.set_origin(source);
+  }
+  return {};
 }
 
 m::result<void> command_rule<m::KvApply>::permit(const m::KvApply& command,

@@ -129,7 +129,10 @@ class change_planner {
       wanted.reset();
     const auto entry = txn_->get<kv_table>(kv_table::key(key));
     auto now = entry ? std::optional(value_of_entry(*entry)) : std::nullopt;
-    if (is_same_value(now, wanted)) {
+    // An input that names a key means it to stay.
+    const bool ends_ttl = is_at_level_10_ && !messages::is_rollback(*change_) && now && wanted &&
+                          now->expires_at() != 0 && wanted->expires_at() == 0;
+    if (is_same_value(now, wanted) && !ends_ttl) {
       out_->set_unchanged(out_->unchanged() + (entry ? 1 : 0));
       return {};
     }
@@ -141,6 +144,8 @@ class change_planner {
     // The replicator would overwrite an old value that followed its source.
     if (wanted && change_->rollback_to() != 0)
       wanted->clear_origin();
+    if (entry)
+      now->set_origin(entry->origin());
     const auto added = differences_.add(key, std::move(now), std::move(wanted));
     if (!added)
       return added.error();
@@ -160,7 +165,8 @@ class change_planner {
         !change_->scope().is_prefix() || (wanted && !messages::is_rollback(*change_));
     // Without its session, a lock's old value would name a leader that is none.
     const bool is_lock = entry ? is_held(*entry) : wanted && wanted->is_held();
-    return std::string(spares_held_ && is_lock && !is_named ? messages::kv_skip_reasons::held : "");
+    return std::string(is_at_level_10_ && is_lock && !is_named ? messages::kv_skip_reasons::held
+                                                               : "");
   }
 
   result<void> skip(const std::string& key, const std::string& why) {
@@ -180,9 +186,9 @@ class change_planner {
             fmt::format("the key {} is locked by a session, and would change: wait for its "
                         "release, or keep locks under another prefix{}",
                         messages::go_quote(key),
-                        spares_held_ ? ""
-                                     : ". After `troupe operator upgrade finalize`, a prune or "
-                                       "rollback leaves such keys alone"),
+                        is_at_level_10_ ? ""
+                                        : ". After `troupe operator upgrade finalize`, a prune or "
+                                          "rollback leaves such keys alone"),
             messages::reasons::key_locked};
   }
 
@@ -192,15 +198,21 @@ class change_planner {
       return entry->origin();
     if (wanted && !wanted->origin().empty())
       return wanted->origin();
-    const auto shadow = txn_->get<kv_shadow_table>(kv_shadow_table::key(key));
-    return shadow ? shadow->origin() : std::string();
+    if (const auto shadow = txn_->get<kv_shadow_table>(kv_shadow_table::key(key)))
+      return shadow->origin();
+    // A new key would keep out one of that name at the source.
+    for (const auto& each : change_->replicated()) {
+      if (!entry && key.starts_with(each.key()))
+        return each.origin();
+    }
+    return {};
   }
 
   const transaction* txn_;
   const KvApply* change_;
   KvPlan* out_;
   difference_list differences_;
-  bool spares_held_ = has_kv_review(*txn_);
+  bool is_at_level_10_ = has_kv_review(*txn_);
 };
 
 }  // namespace

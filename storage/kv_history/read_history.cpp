@@ -112,9 +112,12 @@ std::optional<KvValue> current_value(const transaction& txn, const std::string& 
 }
 
 // A write that only renews a TTL is not in the history, so a past expiry time is not exact.
+// Nor is an origin.
 std::optional<KvValue> without_expiry(std::optional<KvValue> value) {
-  if (value)
+  if (value) {
     value->clear_expires_at();
+    value->clear_origin();
+  }
   return value;
 }
 
@@ -145,8 +148,6 @@ failure too_many_changed_keys() {
 result<messages::KvDifference*> difference_list::add(const std::string& key,
                                                      std::optional<KvValue> before,
                                                      std::optional<KvValue> after) {
-  if (is_same_value(before, after))
-    return static_cast<messages::KvDifference*>(nullptr);
   if (std::cmp_greater_equal(out_->size(), messages::limits::kv_change_keys_max))
     return too_many_changed_keys();
   bytes_ +=
@@ -181,6 +182,15 @@ result<past_values> read_overwritten(const transaction& txn, const KvScope& scop
 result<past_values> read_before_change(const transaction& txn, const KvScope& scope,
                                        std::uint64_t index, std::uint64_t current) {
   const auto tracking = tracking_of(txn, scope.name());
+  const failure unknown{errc::bad_request, fmt::format("no change at index {} has touched {}",
+                                                       index, messages::go_quote(scope.name()))};
+  if (tracking && index > current)
+    return unknown;
+  if (tracking && index <= tracking->kept_from())
+    return failure{errc::conflict,
+                   fmt::format("the change at index {} is gone: the history has those after {}",
+                               index, tracking->kept_from()),
+                   messages::reasons::history_gone};
   const auto number =
       tracking ? first_change_to_undo(txn, *tracking, index - 1, current) : tracking.error();
   if (!number)
@@ -190,8 +200,7 @@ result<past_values> read_before_change(const transaction& txn, const KvScope& sc
   auto values = undo_changes(txn, *tracking, {*number, *number + 1}, scope,
                              [&](std::string_view) { return change.index() == index; });
   if (values.empty())
-    return failure{errc::bad_request, fmt::format("no change at index {} has touched {}", index,
-                                                  messages::go_quote(scope.name()))};
+    return unknown;
   for (auto& [key, value] : values) {
     if (value && change.kind() == messages::kv_change_kinds::replication)
       value->clear_origin();
@@ -257,6 +266,8 @@ result<void> read_kv_diff(const transaction& txn, const messages::KvDiffQuery& q
     auto before = without_expiry(std::move(past));
     auto after =
         without_expiry(found == later.end() ? current_value(txn, key) : std::move(found->second));
+    if (is_same_value(before, after))
+      continue;
     if (query.from() > to)
       std::swap(before, after);
     if (const auto added = differences.add(key, std::move(before), std::move(after)); !added)

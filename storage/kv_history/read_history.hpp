@@ -40,7 +40,6 @@ class difference_list {
   explicit difference_list(google::protobuf::RepeatedPtrField<messages::KvDifference>& out)
       : out_(&out) {}
 
-  // Null: the values are equal.
   messages::result<messages::KvDifference*> add(const std::string& key,
                                                 std::optional<messages::KvValue> before,
                                                 std::optional<messages::KvValue> after);

@@ -19,9 +19,9 @@ JAR = pathlib.Path(os.environ["BUILD_DIR"]) / "plugged" / "greeter.jar"
 
 pytestmark = pytest.mark.skipif(not JAR.exists(), reason="the application is not built (tests/run --only plugged builds it)")
 
-BEFORE = "{admins: [ann, bob, eve], users: [{name: root, admin: true}, {name: guest}], password: {old: x}, timeout: 5}"
-AFTER = f"{{admins: [ann, bob], users: [{{name: guest}}], rules: {list(range(12))}, password: null, timeout: ~, allowed: ''}}"
-INEXPRESSIBLE = "{allowed: [], paths: {'[/api/**]': x}}"
+BEFORE = "{admins: [ann, bob, eve], users: [{name: root, admin: true}, {name: guest}], timeout: {old: 5}}"
+AFTER = f"{{admins: [ann, bob], users: [{{name: guest}}], rules: {list(range(12))}, timeout: ~}}"
+INEXPRESSIBLE = "{password: null, allowed: [], paths: {'[/api/**]': x}}"
 
 
 def get(port, path):
@@ -45,9 +45,9 @@ def test_spring_binds_from_the_keys_what_it_binds_from_the_file(agent, programs,
     wait_for(lambda: get(port, "/greeting"), SECONDS, what="the application")
 
     keys, file, keys2, file2 = (json.loads(get(port, f"/settings?of={name}")) for name in ("keys", "file", "keys2", "file2"))
-    assert keys == file and keys["users"] == [{"name": "guest", "admin": False}] and keys["allowed"] == []
+    assert keys == file and keys["users"] == [{"name": "guest", "admin": False}]
     differing = {name for name in file2 if keys2[name] != file2[name]}
-    assert differing == ({"allowed", "paths"} if layout == "key_value" else set())
+    assert differing == ({"password", "allowed", "paths"} if layout == "key_value" else set())
     assert all(f"keys2/{name}" in done.stderr for name in differing)
 
 

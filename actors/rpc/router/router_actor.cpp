@@ -32,7 +32,8 @@ router_state::router_state(caf::actor_config& config, const node_context& node, 
                 .bootstrap_reset = needs_.bootstrap_reset,
                 .enrollment = needs_.enrollment,
                 .prepare_registration = needs_.prepare_registration,
-                .intentions_allow_by_default = needs_.intentions_allow_by_default} {
+                .intentions_allow_by_default = needs_.intentions_allow_by_default,
+                .replicated_prefixes = needs_.replicated_prefixes} {
   if (is_client()) {
     node_.access = nullptr;  // the servers authorize what it forwards
     return;

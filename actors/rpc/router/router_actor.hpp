@@ -51,6 +51,7 @@ struct router_needs {
   std::shared_ptr<rate_limit> calls = {};  // limits.rpc_rate; null: none
   // Where policies, roles and tokens for all datacenters are written; empty: here.
   std::string primary_datacenter = {};
+  std::map<std::string, std::string> replicated_prefixes = {};  // with their source datacenters
   std::function<m::AclReplication()> acl_replication = {};  // how far it is; unset: there is none
   std::function<std::uint64_t()> bootstrap_reset = {};      // as an operator left it; 0: none
   std::function<m::EnrollmentTerms()> enrollment = {};      // unset: nobody enrolls here

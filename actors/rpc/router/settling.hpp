@@ -3,6 +3,7 @@
 #pragma once
 
 #include <functional>
+#include <map>
 #include <optional>
 #include <string>
 #include <vector>
@@ -28,6 +29,7 @@ struct settling {
                                                                // What depends on the stored rows.
   std::function<m::result<void>(m::RegisterRequest&)> prepare_registration = {};
   bool intentions_allow_by_default = false;
+  std::map<std::string, std::string> replicated_prefixes = {};  // with their source datacenters
 };
 
 // For a report that counts only from the agent that it names.

@@ -101,6 +101,10 @@ void rpc_actors::give_access(actors::router::router_needs& needs, actors::io_thr
     server.replication_board->add_to(status);
     return status;
   };
+  for (const auto& each : config.replications) {
+    if (each.to == config.datacenter)
+      needs.replicated_prefixes.emplace(each.prefix, each.from);
+  }
   if (data.is_primary())
     return;
   needs.primary_datacenter = config.primary_datacenter;

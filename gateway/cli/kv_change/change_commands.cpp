@@ -60,6 +60,7 @@ class apply_input {
                                     : read_whole_file(path, *ctx_, change);
     if (auto warned = shape ? warn(*shape) : shape.error(); !warned)
       return warned;
+    note_empty_values(*shape);
     // It may be a truncated file. With -prune, the servers decide.
     const bool is_empty = key_.empty() ? change.entries().empty() && shape->lists.empty()
                                        : change.entries(0).value().empty();
@@ -72,6 +73,14 @@ class apply_input {
 
  private:
   messages::KvScope scope() const { return key_.empty() ? folder_scope(prefix_) : key_scope(key_); }
+
+  // Keys do express them, so -strict accepts them.
+  void note_empty_values(const input_shape& shape) const {
+    if (!shape.empty_values.empty())
+      ctx_->err(
+          fmt::format("Note: some readers, such as Spring, take an empty value as unset: {}\n",
+                      some_keys(shape.empty_values, shape.empty_values.size())));
+  }
 
   messages::result<void> warn(const input_shape& shape) const {
     constexpr std::size_t shown_max = 20;
@@ -110,7 +119,8 @@ int kv_apply(command_context& ctx) {
   auto ready = input.read(run.is_forced(), change);
   ready = ready ? run.prepare(change) : ready;
   ready = ready ? guard.prepare(change) : ready;
-  return run.report(ready ? guard.watch(run.write(change)) : run.refuse(ready.error()));
+  const auto outcome = ready ? guard.watch(run.write(change)) : run.refuse(ready.error());
+  return run.report(outcome == change_outcomes::healthy ? run.confirm(change) : outcome);
 }
 
 int kv_rollback(command_context& ctx) {
@@ -152,7 +162,7 @@ int resolve_changes(command_context& ctx, bool reverts) {
     return failed_kv_request(ctx, "Error resolving " + scope_text(scope), response.error());
   const auto& resolved = response->value;
   for (const auto index : resolved.changes())
-    ctx.out(fmt::format("Accepted the change at index {} without its watch.\n", index));
+    ctx.out(fmt::format("Ended the watch of the change at index {}.\n", index));
   std::vector<std::string> keys;
   for (const auto& each : resolved.keys())
     keys.push_back(each.key());
@@ -163,8 +173,9 @@ int resolve_changes(command_context& ctx, bool reverts) {
                                 : "These keys stay detached from their source",
                         some_keys(keys, resolved.key_count())));
   if (keys.empty() && resolved.changes().empty())
-    ctx.out(fmt::format("Nothing to {} for the {} {}\n", reverts ? "revert" : "accept",
-                        scope.is_prefix() ? "folder" : "key", scope_text(scope)));
+    ctx.out(fmt::format("Nothing to {} for the {} {}\n{}", reverts ? "revert" : "accept",
+                        scope.is_prefix() ? "folder" : "key", scope_text(scope),
+                        reverts ? "To replicate another local key again, delete it.\n" : ""));
   return 0;
 }
 
@@ -179,7 +190,8 @@ std::vector<command> kv_change_commands() {
        "a file for each key, or - for standard input. Nesting becomes /, and a list or value "
        "replaces the old one whole. With -key, it is a file of any format.\n\nExits with 1 if "
        "nothing was written because of an error, with 2 if -watch-service has rolled the change "
-       "back, and with 3 if the change stays but a service is not healthy, or if either is "
+       "back, and with 3 if the change stays but a service is not healthy, another writer has "
+       "overwritten it, or either is "
        "unknown. With -watch-service, 0 means that the whole watch has passed; a run that finds "
        "the change already written resumes its watch.",
        "$0 kv apply -prefix=app/ -prune -message='Raise the limit' app.yaml\n$0 kv apply "
@@ -201,7 +213,7 @@ std::vector<command> kv_change_commands() {
       {"kv revert", "Replicate the keys again that a change has detached",
        syntax::strict("[options] KEY_OR_PREFIX"),
        "The keys that an apply or rollback has written in a replica follow their source again, "
-       "which overwrites them. A prefix has a final slash.",
+       "which overwrites or deletes them. A prefix has a final slash.",
        "$0 kv revert app/", [](command_context& ctx) { return resolve_changes(ctx, true); }},
   };
 }

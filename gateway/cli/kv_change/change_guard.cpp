@@ -5,10 +5,12 @@
 
 #include <fmt/format.h>
 
+#include "gateway/cli/attention.hpp"
 #include "gateway/cli/json_text.hpp"
 #include "gateway/cli/kv_change/diff_text.hpp"
 #include "gateway/cli/kv_change/health_watch.hpp"
 #include "gateway/cli/kv_change/kv_scope.hpp"
+#include "messages/error_reason.hpp"
 #include "messages/go_compat/go_duration.hpp"
 #include "messages/kv/history_feature.hpp"
 #include "messages/kv/kv_change.hpp"
@@ -23,14 +25,10 @@ namespace {
 // Only the keys of that change, so it needs no history, and spares other writers' keys.
 messages::result<KvPlan> restore_keys(const api_client& client, KvApply undo, const KvPlan& done) {
   for (const auto& each : done.differences()) {
-    auto& entry = *undo.add_entries();
-    entry.set_key(each.key());
-    entry.set_is_deleted(!each.has_before());
-    entry.set_value(each.before().value());
-    entry.set_flags(each.before().flags());
-    entry.set_expires_at(each.before().expires_at());
-    if (undo.has_watch() && each.has_before())  // else the servers may be too old for it
-      entry.set_origin(each.replica_of());
+    auto& entry = *undo.add_entries() =
+        entry_for(each.key(), each.has_before() ? &each.before() : nullptr);
+    if (undo.has_watch())  // else the servers may be too old for it
+      entry.set_origin(each.before().origin());
   }
   auto plan = send_change(client, undo, true);
   if (!plan)
@@ -52,6 +50,18 @@ messages::result<KvPlan> restore_keys(const api_client& client, KvApply undo, co
   }
   undo.set_digest(plan->digest());
   return send_change(client, undo, false);
+}
+
+std::string loss_text(const service_watch& failed) {
+  const auto& goal = failed.goal();
+  if (failed.has_enough())
+    return fmt::format("most instances of {} fail: {} of {}", goal.name(), failed.failing(),
+                       failed.failing() + failed.healthy());
+  if (goal.is_recovering())
+    return fmt::format("{} has not recovered: it has {} of {} healthy instances", goal.name(),
+                       failed.healthy(), goal.expected());
+  return fmt::format("the healthy instances of {} fell from {} to {}", goal.name(), goal.expected(),
+                     failed.healthy());
 }
 
 messages::failure cannot_watch(std::string why) {
@@ -96,11 +106,20 @@ messages::result<void> change_guard::prepare(KvApply& change) {
   if (is_pending && names_.empty())
     ctx_->err(fmt::format("Warning: the watch of the change at index {} has not passed.\n",
                           recorded_->index()));
-  if (names_.empty() || run_->is_dry_run())
+  if (names_.empty())
     return {};
+  if (run_->is_dry_run()) {
+    warn_of_services();
+    return {};
+  }
   std::set<std::string> all(names_.begin(), names_.end());
-  for (const auto& each : is_pending ? recorded_->services() : change.watch().services())
-    all.insert(each.name());
+  for (int i = 0; is_pending && i < recorded_->services_size(); ++i)
+    all.insert(recorded_->services(i).name());
+  if (all.contains(""))
+    return cannot_watch(fmt::format(
+        "the watch of the change at index {} has not passed, and this token lacks service:read on "
+        "one of its services. Use another token, or end that watch with `{} kv accept {}`",
+        recorded_->index(), ctx_->program, scope_text(scope_)));
   for (const auto& name : all) {
     if (auto added = add_service(name); !added)
       return added;
@@ -114,23 +133,56 @@ messages::result<void> change_guard::prepare(KvApply& change) {
   }
   auto& watch = *change.mutable_watch();
   watch.set_duration(duration().count());
-  watch.set_follows_undo(recorded_ && recorded_->is_undone());
   for (const auto& each : services_)
     *watch.add_services() = each.goal();
   return messages::validate_kv_apply(change);
 }
 
+// A reviewer's token need not read services.
+void change_guard::warn_of_services() {
+  for (const auto& name : names_) {
+    if (const auto added = add_service(name);
+        !added && !messages::means_denial(added.error().reason))
+      ctx_->err(fmt::format("Warning: the watch would be refused: {}\n", added.error().detail));
+  }
+  services_.clear();
+}
+
+// Instances that an undone change has ended may still return, and then count. Those that stay away
+// for as long as its watch were scaled in.
+messages::result<service_health> change_guard::settled_health(const std::string& name,
+                                                              const watch_start& start) const {
+  auto health = read_health(ctx_->client, name);
+  const auto may_return = [&] {
+    return health && health->healthy > 0 &&
+           health->healthy + health->failing + tolerated_ < start.recorded->expected();
+  };
+  if (!start.follows_undo || start.recorded == nullptr || run_->is_dry_run() || !may_return())
+    return health;
+  const std::chrono::nanoseconds time(recorded_->duration());
+  run_->say(
+      fmt::format("Waiting up to {} for {} to have the {} instances of before the last undo.\n",
+                  messages::to_go_duration(time), name, start.recorded->expected()));
+  for (const auto end = attention::clock::now() + time;
+       may_return() && attention::clock::now() < end;) {
+    pause_for(std::chrono::milliseconds{500});
+    health = read_health(ctx_->client, name);
+  }
+  return health;
+}
+
 messages::result<void> change_guard::add_service(const std::string& name) {
-  const auto health = read_health(ctx_->client, name);
-  if (!health)
-    return health.error();
   watch_start start{.resumes = resumes(),
+                    .follows_undo = recorded_ && recorded_->is_undone(),
                     .lacks_baseline = !can_record_ && !has_differences_,
                     .tolerated = tolerated_};
   for (int i = 0; recorded_ && i < recorded_->services_size(); ++i) {
     if (recorded_->services(i).name() == name)
       start.recorded = &recorded_->services(i);
   }
+  const auto health = settled_health(name, start);
+  if (!health)
+    return health.error();
   const auto& goal = services_.emplace_back(name, *health, start).goal();
   if (health->registered == 0 && start.recorded == nullptr && !run_->is_forced())
     return cannot_watch(fmt::format(
@@ -171,6 +223,9 @@ void change_guard::announce() const {
   std::string text;
   for (const auto& each : services_) {
     const auto& goal = each.goal();
+    if (std::ranges::count(names_, goal.name()) == 0)
+      text += fmt::format("The watch of the change at index {} has not passed, and had {} too.\n",
+                          recorded_->index(), goal.name());
     text += fmt::format(
         "Watching {} for {}. Healthy instances: {}{}. An interrupt keeps the change.\n",
         goal.name(), messages::to_go_duration(duration()), each.healthy(),
@@ -180,9 +235,14 @@ void change_guard::announce() const {
 }
 
 change_outcome change_guard::pass() const {
-  for (const auto& each : services_)
-    run_->say(fmt::format("{} has {}.\n", each.goal().name(),
+  for (const auto& each : services_) {
+    const auto& name = each.goal().name();
+    run_->say(fmt::format("{} has {}.\n", name,
                           each.goal().is_recovering() ? "recovered" : "stayed healthy"));
+    if (each.failing() > 0)
+      ctx_->err(fmt::format("Warning: {} of the {} instances of {} are failing.\n", each.failing(),
+                            each.failing() + each.healthy(), name));
+  }
   const auto index = has_differences_ || !recorded_ ? change_index() : recorded_->index();
   if (!can_record_ || index == 0)
     return change_outcomes::healthy;
@@ -197,16 +257,9 @@ change_outcome change_guard::pass() const {
 }
 
 change_outcome change_guard::fail(const service_watch& failed) const {
-  const auto& goal = failed.goal();
-  const auto loss = goal.is_recovering()
-                        ? fmt::format("{} has not recovered: it has {} of {} healthy instances",
-                                      goal.name(), failed.healthy(), goal.expected())
-                        : fmt::format("the healthy instances of {} fell from {} to {}", goal.name(),
-                                      goal.expected(), failed.healthy());
+  const auto loss = loss_text(failed);
   const auto index = change_index();
-  const bool follows_undo =
-      recorded_ && (resumes() ? recorded_->follows_undo() : recorded_->is_undone());
-  if (index == 0 || !failed.calls_for_undo(follows_undo)) {
+  if (index == 0 || !failed.calls_for_undo()) {
     ctx_->err(fmt::format("Error! {}{}.\n",
                           index == 0 ? "Nothing was changed, but " : "After the change, ", loss));
     name_next_steps();
@@ -217,16 +270,20 @@ change_outcome change_guard::fail(const service_watch& failed) const {
     failed_request(*ctx_,
                    fmt::format("Error! After the change, {}, but undoing it has failed", loss),
                    undone.error());
-    ctx_->err(
-        undone.error().reason == messages::reasons::not_tracked
-            ? "Its old values are not kept. Apply the previous file.\n"
-            : fmt::format("Check whether the change at index {} is still in effect.\n", index));
+    if (undone.error().reason == messages::reasons::not_tracked)
+      ctx_->err("Its old values are not kept. Apply the previous file.\n");
+    else
+      ctx_->err(fmt::format("Check what is in effect: the change at index {} may stay.\n", index));
     return change_outcomes::unhealthy;
   }
   ctx_->err(fmt::format("Error! After the change, {}. {}.\n", loss,
                         undone->index() == 0
                             ? "Another writer has rolled it back"
                             : fmt::format("It was rolled back at index {}", undone->index())));
+  if (failed.goal().is_recovering() && can_record_)
+    ctx_->err(fmt::format(
+        "If these failures have another cause, give -tolerate, or first run `{} kv accept {}`.\n",
+        ctx_->program, scope_text(scope_)));
   return change_outcomes::rolled_back;
 }
 

@@ -28,6 +28,9 @@ class change_guard {
   change_outcome watch(change_outcome so_far);
 
  private:
+  void warn_of_services();
+  messages::result<service_health> settled_health(const std::string& name,
+                                                  const watch_start& start) const;
   messages::result<void> add_service(const std::string& name);
   std::chrono::nanoseconds duration() const { return time_.value_or(std::chrono::minutes{2}); }
   bool resumes() const;

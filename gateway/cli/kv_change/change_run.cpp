@@ -78,6 +78,18 @@ messages::result<KvPlan> send_change(const api_client& client, const KvApply& ch
   return std::move(response->value);
 }
 
+messages::KvWantedEntry entry_for(const std::string& key, const messages::KvValue* value) {
+  messages::KvWantedEntry entry;
+  entry.set_key(key);
+  entry.set_is_deleted(value == nullptr);
+  if (value != nullptr) {
+    entry.set_value(value->value());
+    entry.set_flags(value->flags());
+    entry.set_expires_at(value->expires_at());
+  }
+  return entry;
+}
+
 change_run::change_run(command_context& ctx) : ctx_(&ctx) {
   ctx.flags.add("dry-run", &is_dry_run_, "Print the diff and its digest, and change nothing.")
       .add("exit-code", &signals_differences_, "With -dry-run: exit with 2 if anything differs.")
@@ -138,6 +150,30 @@ change_outcome change_run::write(const KvApply& change) {
   return change_outcomes::applied;
 }
 
+// Only the keys that this run has changed, if any: other writers may own the rest.
+change_outcome change_run::confirm(const KvApply& change) const {
+  KvApply again;
+  *again.mutable_scope() = change.scope();
+  if (plan_.differences().empty())
+    *again.mutable_entries() = change.entries();
+  for (const auto& each : plan_.differences())
+    *again.add_entries() = entry_for(each.key(), each.has_after() ? &each.after() : nullptr);
+  const auto left = send_change(ctx_->client, again, true);
+  if (!left) {
+    failed_request(*ctx_, "Error! Cannot tell whether the keys still match the input",
+                   left.error());
+    return change_outcomes::unknown;
+  }
+  std::vector<std::string> keys;
+  for (const auto& each : left->differences())
+    keys.push_back(each.key());
+  if (keys.empty())
+    return change_outcomes::healthy;
+  ctx_->err(fmt::format("Error! During the watch, another writer has changed {}.\n",
+                        some_keys(keys, keys.size())));
+  return change_outcomes::overwritten;
+}
+
 change_outcome change_run::refuse(const messages::failure& why) const {
   failed_kv_request(*ctx_, "Error! Nothing was written", why);
   return change_outcomes::refused;
@@ -174,7 +210,8 @@ void change_run::warn(const KvApply& change) const {
   bool deletes = false;
   for (const auto& each : plan_.differences()) {
     deletes = deletes || !each.has_after();
-    if (!each.replica_of().empty() && change.undo_of() == 0)
+    if (each.has_after() ? !each.replica_of().empty() && each.after().origin().empty()
+                         : !each.before().origin().empty())
       replicas[each.replica_of()].push_back(each.key());
   }
   for (const auto& [source, keys] : replicas)

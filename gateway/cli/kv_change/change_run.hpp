@@ -28,12 +28,15 @@ inline constexpr change_outcome healthy{0, "healthy"};
 inline constexpr change_outcome refused{1, ""};
 inline constexpr change_outcome rolled_back{2, "rolled_back"};
 inline constexpr change_outcome unhealthy{3, "unhealthy"};
+inline constexpr change_outcome overwritten{3, "overwritten"};
 inline constexpr change_outcome unknown{3, "unknown"};
 
 }  // namespace change_outcomes
 
 messages::result<messages::KvPlan> send_change(const api_client& client,
                                                const messages::KvApply& change, bool is_dry_run);
+// A null `value` deletes the key.
+messages::KvWantedEntry entry_for(const std::string& key, const messages::KvValue* value);
 
 class change_run {
  public:
@@ -50,6 +53,8 @@ class change_run {
   messages::result<void> prepare(messages::KvApply& change);
   // Prints the plan, and writes it unless this is a dry run.
   change_outcome write(const messages::KvApply& change);
+  // After a watch has passed: whether the change is still in effect.
+  change_outcome confirm(const messages::KvApply& change) const;
   change_outcome refuse(const messages::failure& why) const;
   // Returns the exit code.
   int report(change_outcome outcome) const;

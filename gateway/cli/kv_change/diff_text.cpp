@@ -113,7 +113,7 @@ std::string values_text(const messages::KvDifference& each) {
   if (is_known && each.has_after() && each.before().flags() != each.after().flags())
     flags = fmt::format(" (flags {} -> {})", each.before().flags(), each.after().flags());
   if (is_known && is_update && before == after)
-    return flags + "\n";
+    return flags + (each.before().expires_at() == each.after().expires_at() ? "\n" : " (TTL)\n");
   const auto old_lines = lines_of_value(before);
   const auto new_lines = lines_of_value(after);
   if (is_known && std::max(old_lines.size(), new_lines.size()) > 1 && messages::is_utf8(before) &&

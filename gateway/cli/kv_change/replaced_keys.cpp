@@ -65,9 +65,9 @@ messages::result<void> add_replaced_keys(const command_context& ctx, const input
     if (*items != key_listing::whole)
       return messages::failure{
           messages::errc::forbidden,
-          fmt::format(
-              "the list {} cannot be replaced, because this token may not list all its keys",
-              printable_key(list))};
+          fmt::format("the list {} cannot be replaced, because this token may not list all its "
+                      "keys. It needs key:read on them, or key:list with the list policy",
+                      printable_key(list))};
   }
   if (*all == key_listing::denied)
     ctx.err(fmt::format(

@@ -125,6 +125,8 @@ class key_collector {
     if (node.is != config_node::kind::scalar && node.members.empty())
       note(fmt::format("is an empty {}, which has no key: readers take it as unset",
                        is_list ? "list" : "map"));
+    if (node.is == config_node::kind::scalar && (node.is_null || node.text.empty()))
+      shape_->empty_values.push_back(key);
     if (is_list && node.members.size() > sorted_items_max)
       note(fmt::format("has {} items: readers that sort keys as text put 10 before 2",
                        node.members.size()));

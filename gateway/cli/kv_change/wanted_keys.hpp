@@ -20,6 +20,7 @@ struct input_shape {
   names values;
   names lists;  // but those inside another
   names maps;
+  std::vector<std::string> empty_values;
   std::vector<std::string> inexpressible;  // a sentence for each thing that keys cannot express
 };
 

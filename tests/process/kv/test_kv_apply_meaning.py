@@ -84,6 +84,11 @@ def test_a_folder_replaces_a_value_and_a_file_a_folder(server, tmp_path):
     assert apply_file(server, tmp_path / "conf").returncode == 0 and stored(server, "app/") == {"app/db/host": "x", "app/web": "x"}
 
 
+def test_an_equal_key_loses_its_ttl(server):
+    ask(server, "PUT", "/v1/kv/app/a?ttl=1h", ROOT, "1")
+    assert "~ app/a (TTL)" in applied(server, "a: 1").stdout and "ExpiresAt" not in ask(server, "GET", "/v1/kv/app/a", ROOT).text
+
+
 def test_only_an_unquoted_null_is_empty(server):
     applied(server, "a: null\nb: ~\nc: NULL\nd: 'null'\ne: !!str null\nnull: x\nf: [~]")
     assert stored(server, "app/") == leaves({"a": "", "b": "", "c": "", "d": "null", "e": "null", "null": "x", "f": [""]}, "app")

@@ -6,6 +6,7 @@ import pytest
 
 from support.access import ROOT, ask, run
 from support.agent import BINARY, wait_for
+from support.interrupted_job import job_proxy
 from support.kv_history import apply, apply_file, changes, encoded, history_request, reason, stored, succeeded, track
 from support.sites import site, wan_address
 
@@ -92,7 +93,7 @@ def test_the_purge_of_one_key_spares_the_others(server, tmp_path):
 
 
 @pytest.mark.long
-def test_a_change_in_a_replica_warns_and_is_a_problem_until_it_is_resolved(agents):
+def test_a_change_in_a_replica_warns_and_is_a_problem_until_it_is_resolved(agents, tmp_path):
     def replicate(**values):
         write(primary, **values)
         wait_for(lambda: all(stored(replica, "app/").get(f"app/{key}") == value for key, value in values.items()), 60, what="the replica")
@@ -121,13 +122,20 @@ def test_a_change_in_a_replica_warns_and_is_a_problem_until_it_is_resolved(agent
     wait_for_problems()
     replicate(a="3", b="3")
 
-    assert "replicated from dc1: app/a, app/b." in apply_file(replica, "-", input="a: mine\nb: mine\nlocal: mine").stderr
-    wait_for_problems(two_keys)
+    assert "replicated from dc1: app/a, app/b, app/local." in apply_file(replica, "-", input="a: mine\nb: mine\nlocal: mine").stderr
     assert "app/b" in succeeds(replica, "kv accept", "app/b").stdout
-    wait_for_problems(one_key)
+    write(primary, local="source")
+    wait_for_problems(two_keys)
     assert "app/a" in succeeds(replica, "kv revert", "app/").stdout
     wait_for_problems()
-    wait_for(lambda: stored(replica, "app/") == {"app/a": "3", "app/b": "mine", "app/local": "mine"}, 60, what="the source's value")
+    wait_for(lambda: stored(replica, "app/") == {"app/a": "3", "app/b": "mine", "app/local": "source"}, 60, what="the source's value")
+
+    instance = {"Node": "n", "Address": "127.0.0.9", "Service": {"Service": "web"}, "Check": {"Name": "up", "ServiceID": "web"}}
+    assert replica.put("/v1/catalog/register", instance | {"Check": instance["Check"] | {"Status": "passing"}}).status == 200
+    with job_proxy(replica, lambda: stored(replica, "app/")["app/a"] == "bad" and replica.put("/v1/catalog/register", instance)) as job:
+        (file := tmp_path / "app.yaml").write_text("a: bad")
+        assert job.run(["kv", "apply", "-prefix=app/", "-watch-service=web", file]) == 2
+    replicate(a="4")
 
     write(replica, a="mine")
     wait_for_problems(one_key)

@@ -65,7 +65,8 @@ def test_a_healthy_service_keeps_the_change(guarded):
     server, _, start = guarded
     process = start("-for=2s", "-tolerate=1")
     set_health(server, "a", "critical")
-    assert outcome(process) == (0, "web has stayed healthy.\n") and stored(server, "app/") == {"app/a": "new", "app/added": "1"}
+    assert outcome(process) == (0, "web has stayed healthy.\nWarning: 1 of the 2 instances of web are failing.\n")
+    assert stored(server, "app/") == {"app/a": "new", "app/added": "1"}
 
 
 def test_a_restart_of_the_agent_is_no_alarm(guarded):
@@ -162,6 +163,17 @@ def test_a_rerun_resumes_the_watch_and_undoes_the_change(guarded):
     assert rerun(server, token).returncode == 0 and pending(server) is None
 
 
+def test_a_rerun_includes_the_services_of_the_abandoned_watch(guarded):
+    server, token, start = guarded
+    set_health(server, "a", "passing", "api")
+    killed(start("-watch-service=api"))
+    set_health(server, "a", "critical", "api")
+    done = rerun(server, token_for(server, 'key_prefix "app/" { policy = "write" }' + READS_HEALTH.replace("api", "other")))
+    assert done.returncode == 1 and "lacks service:read" in done.stderr and "api" not in done.stderr
+    done = rerun(server, token)
+    assert done.returncode == 3 and "api fell from 1 to 0" in done.stderr
+
+
 def test_a_resumed_watch_undoes_nothing_without_history_or_after_a_scale_in(guarded):
     server, token, start = guarded
     killed(start())
@@ -171,7 +183,7 @@ def test_a_resumed_watch_undoes_nothing_without_history_or_after_a_scale_in(guar
     ask(server, "PUT", "/v1/catalog/deregister", ROOT, {"Node": "a"})
     done = rerun(server, token)
     assert done.returncode == 3 and "1 of 2 healthy" in done.stderr and "kv accept app/" in done.stderr
-    assert "Accepted the change" in run(server, "kv accept", "app/", token=token["SecretID"]).stdout
+    assert "Ended the watch" in run(server, "kv accept", "app/", token=token["SecretID"]).stdout
     assert rerun(server, token).returncode == 0 and stored(server, "app/")["app/a"] == "new"
 
 
@@ -190,11 +202,33 @@ def test_the_status_lists_an_abandoned_watch(guarded, remedy):
     wait_for(lambda: not abandoned(server), what="its end")
 
 
+def test_after_an_undo_missing_instances_are_awaited_and_then_count_as_scaled_in(guarded):
+    server, token, start = guarded
+    for expected in (2, 0):
+        process = start("-for=3s")
+        ask(server, "PUT", "/v1/catalog/deregister", ROOT, {"Node": "a"})
+        assert outcome(process)[0] == 2
+        if expected == 2:
+            set_health(server, "a", "critical")
+        done = rerun(server, token)
+        assert (done.returncode, "Waiting up to 3s" in done.stdout) == (expected, expected == 0)
+        set_health(server, "a", "passing")
+
+
+def test_a_change_that_is_overwritten_during_its_watch_does_not_pass(guarded):
+    server, _, start = guarded
+    process = start("-for=3s")
+    succeeded(apply(server, "app/", {"app/pruned": "back", "app/theirs": "1"}))
+    code, text = outcome(process)
+    assert code == 3 and "another writer has changed app/pruned." in text
+
+
 def test_a_fix_is_applied_during_an_outage(guarded):
     server, token, start = guarded
     for node in "ab":
         set_health(server, node, "critical")
-    assert rerun(server, token, "-dry-run").returncode == 0
+    done = rerun(server, token, "-dry-run", "-watch-service=wbe")
+    assert done.returncode == 0 and "would be refused: wbe" in done.stderr
     done = rerun(server, token, text="a: no help")
     assert done.returncode == 3 and "has not recovered" in done.stderr and stored(server, "app/") == {"app/a": "no help"}
     for node in "ab":
