@@ -154,7 +154,7 @@ int get_past(const command_context& ctx, std::string name, std::uint64_t index,
       continue;
     }
     const auto why =
-        fmt::format("the value of {} at index {} is not kept: {}", printable_key(key_of(entry)),
+        fmt::format("the value of {} at index {} is unknown: {}", printable_key(key_of(entry)),
                     index, messages::kv_skip_text(unknown));
     if (!options.recurse)
       return wrong_usage(ctx, why);

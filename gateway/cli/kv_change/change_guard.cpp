@@ -271,7 +271,7 @@ change_outcome change_guard::fail(const service_watch& failed) const {
                    fmt::format("Error! After the change, {}, but undoing it has failed", loss),
                    undone.error());
     if (undone.error().reason == messages::reasons::not_tracked)
-      ctx_->err("Its old values are not kept. Apply the previous file.\n");
+      ctx_->err("Its old values are in no history. Apply the previous file.\n");
     else
       ctx_->err(fmt::format("Check what is in effect: the change at index {} may stay.\n", index));
     return change_outcomes::unhealthy;

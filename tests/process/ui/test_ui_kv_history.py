@@ -164,7 +164,7 @@ def test_undo_keeps_later_changes_and_names_a_purged_key(tab):
     assert stored(tab, "undo/") == {"a": "1", "b": "later", "password": "new"}
     tab.open("#/history/undo/password")
     tab.click("Diff")
-    tab.shows("A value is not kept: purged from the history.")
+    tab.shows("A value is unknown: purged from the history.")
     tab.click("Close")
 
 

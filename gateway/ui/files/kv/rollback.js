@@ -8,8 +8,9 @@ import {diff} from "../editor/diff.js";
 import {as_hex, as_text, from_base64} from "./value.js";
 
 /** @typedef {{Value: string | null, Flags: number | bigint, Unknown?: string}} Value */
-/** @typedef {{Key: string, KeyBytes?: string, Before: Value | null, After: Value | null, ReplicaOf?: string}} Difference */
-/** @typedef {{Key: string, KeyBytes?: string, Reason: string}} Skipped */
+/** @typedef {{Key: string, KeyBytes?: string}} Named */
+/** @typedef {Named & {Before: Value | null, After: Value | null, ReplicaOf?: string}} Difference */
+/** @typedef {Named & {Reason: string}} Skipped */
 
 const keys_per_page = 100;
 const expanded_max = 5; // other diffs are computed when they are opened
@@ -29,7 +30,7 @@ const skip_text = reason => (reason === "held" ? "held by a session" : "purged f
 /** @param {Difference} difference */
 function value_diff({Before, After}) {
   const unknown = Before?.Unknown ?? After?.Unknown;
-  if (unknown) return [note(`A value is not kept: ${skip_text(unknown)}.`)];
+  if (unknown) return [note(`A value is unknown: ${skip_text(unknown)}.`)];
   const values = [Before, After].map(each => from_base64(each?.Value));
   const texts = values.map(as_text);
   const is_binary = texts.includes(null);
