@@ -162,7 +162,7 @@ int resolve_changes(command_context& ctx, bool reverts) {
     return failed_kv_request(ctx, "Error resolving " + scope_text(scope), response.error());
   const auto& resolved = response->value;
   for (const auto index : resolved.changes())
-    ctx.out(fmt::format("Ended the watch of the change at index {}.\n", index));
+    ctx.out(fmt::format("Removed the watch of the change at index {}.\n", index));
   std::vector<std::string> keys;
   for (const auto& each : resolved.keys())
     keys.push_back(each.key());
@@ -207,7 +207,7 @@ std::vector<command> kv_change_commands() {
        "$0 kv rollback -change=412 app/\n$0 kv rollback -to=407 -dry-run app/limit", kv_rollback},
       {"kv accept", "Keep changes that the status lists as a problem",
        syntax::strict("[options] KEY_OR_PREFIX"),
-       "Ends the watches that have not passed, and keeps the replicated keys that an apply or "
+       "Removes the watches that have not passed, and keeps the replicated keys that an apply or "
        "rollback has detached from their source. No key changes. A prefix has a final slash.",
        "$0 kv accept app/", [](command_context& ctx) { return resolve_changes(ctx, false); }},
       {"kv revert", "Replicate the keys again that a change has detached",

@@ -95,7 +95,7 @@ change_run::change_run(command_context& ctx) : ctx_(&ctx) {
       .add("exit-code", &signals_differences_, "With -dry-run: exit with 2 if anything differs.")
       .add("digest", &digest_, "Write only what the dry run with this digest has shown.")
       .add("message", &message_, "Why the change is made, for its history.")
-      .add("force", &force_, "Go on where an error says that -force permits it.")
+      .add("force", &force_, "Override the refusals whose error names -force.")
       .add("hide-values", &hides_values_, "Print only the names of the keys, and no digest.");
   ctx.add_format_flag();
 }

@@ -183,7 +183,7 @@ def test_a_resumed_watch_undoes_nothing_without_history_or_after_a_scale_in(guar
     ask(server, "PUT", "/v1/catalog/deregister", ROOT, {"Node": "a"})
     done = rerun(server, token)
     assert done.returncode == 3 and "1 of 2 healthy" in done.stderr and "kv accept app/" in done.stderr
-    assert "Ended the watch" in run(server, "kv accept", "app/", token=token["SecretID"]).stdout
+    assert "Removed the watch" in run(server, "kv accept", "app/", token=token["SecretID"]).stdout
     assert rerun(server, token).returncode == 0 and stored(server, "app/")["app/a"] == "new"
 
 
