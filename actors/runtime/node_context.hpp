@@ -45,6 +45,7 @@ struct node_context {
   std::string name = {};
   std::string id = {};
   std::chrono::nanoseconds hold_timeout = default_hold_timeout;  // performance.rpc_hold_timeout
+  std::shared_ptr<migration_hold> migration = std::make_shared<migration_hold>();
 
   // Monotonic time is the actor's now().
   std::function<std::int64_t()> unix_now_ns = actors::unix_now_ns;

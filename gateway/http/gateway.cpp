@@ -130,6 +130,7 @@ gateway::gateway(caf::actor_config& config, const actors::node_context& node,
       admission_(std::make_shared<actors::admission::admission_queue>(*node.thread)),
       times_(*node.metrics) {
   options_.rpc_hold_timeout = node.hold_timeout;
+  options_.migration = node.migration;
   if (!needs_.shared)
     needs_.shared = std::make_shared<actors::shared_answers>();
   api_response configured;

@@ -63,6 +63,8 @@ struct gateway_options {
   std::chrono::nanoseconds default_query_time = messages::limits::no_timeout;
   std::chrono::nanoseconds max_query_time = messages::limits::no_timeout;
   std::chrono::nanoseconds rpc_hold_timeout = actors::default_hold_timeout;
+  std::shared_ptr<const actors::migration_hold> migration =
+      std::make_shared<actors::migration_hold>();
 };
 
 // What a connection is told.

@@ -84,7 +84,8 @@ std::chrono::nanoseconds note_patience(Message& message, exchange& what,
       message.set_wait_ms(wait.count());
     }
   }
-  auto limit = actors::with_most_jitter(wait) + options.rpc_hold_timeout + answer_margin;
+  auto limit = actors::with_most_jitter(wait) +
+               options.migration->extend(options.rpc_hold_timeout) + answer_margin;
   // Leaving waits for others on purpose.
   if constexpr (std::is_same_v<Message, m::LeaveRequest>)
     limit += options.max_query_time;

@@ -68,7 +68,8 @@ forwarded_request::forwarded_request(router_state& router, caf::strong_actor_ptr
       ticket_(ticket),
       promise_(std::move(answer)),
       until_(router.now() + request_.patience()),
-      schedule_(schedule_of(request_, router.now(), router.hold_timeout())),
+      schedule_(schedule_of(request_, router.now(),
+                            router.own_node().migration->extend(router.hold_timeout()))),
       datacenter_(request_.context().datacenter()),
       search_(router.search_for(request_)),
       list_(router.lists().prepare(request_.type(), request_.message())) {

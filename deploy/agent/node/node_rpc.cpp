@@ -195,7 +195,7 @@ result<void> rpc_actors::start_links() {
   track_seen_state(needs.options);
   security.seal_links(needs.options);
   security.identify_peers(needs.options);
-  if (config.server && config.serve_consul_wan)
+  if (config.server && config.serve_consul)
     needs.options.admit_consul = [this](const actors::net::peer_identity& peer) {
       return admit_consul_server(config, *view.datacenters->load(), peer);
     };

@@ -171,7 +171,7 @@ void rpc_actors::start_federator() {
                         saved.error().detail);
     return saved.has_value();
   };
-  actors::wan::start(host.context, {.serves_consul = config.serve_consul_wan,
+  actors::wan::start(host.context, {.serves_consul = config.serve_consul,
                                     .wan = members.gossip->wan(),
                                     .links = links,
                                     .known = view.datacenters,
