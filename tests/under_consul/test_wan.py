@@ -127,7 +127,7 @@ def test_datacenters_move_one_at_a_time_and_back(clusters, tmp_path):
     until = time.monotonic() + int(os.environ.get("MIXED_SECONDS", "600"))
     wait_for_routes(dc1, dc2)
     assert read_all() == from_consul
-    assert "send it to an agent there" in ask(primary, "GET", "/v1/acl/auth-methods?dc=dc2", ROOT).text
+    assert "send the request to a troupe agent" in ask(primary, "GET", "/v1/acl/auth-methods?dc=dc2", ROOT).text
     assert_federated()
     dc1.api("PUT", "connect/ca/configuration", {"Provider": "consul", "Config": {"PrivateKeyType": "ec", "PrivateKeyBits": 384}})
     eventually(lambda: active_root(clients[1])["ID"] == active_root(primary)["ID"], "a new intermediate")
@@ -164,7 +164,7 @@ def test_a_new_secondary_resolves_tokens_at_consul_and_serves_it_only_with_the_s
         assert status(dc2.servers[0], f"config/service-defaults/own-{number}") == 200
     expires = time.strftime("%Y-%m-%dT%H:00:00-03:30", time.gmtime())
     assert dc2.api("PUT", "acl/token", {"ExpirationTime": expires})["ExpirationTime"] == expires
-    assert status(dc1.servers[0], "kv/shared/a?dc=dc2") == 500 and has_logged(dc2.servers[0], "-serve-consul-wan")
+    assert status(dc1.servers[0], "kv/shared/a?dc=dc2") == 500 and has_logged(dc2.servers[0], "-serve-consul")
     for each in (dc1, dc2):
         done = each.servers[0].cli(BINARY, "migrate", "check")
-        assert done.returncode == 2 and "-serve-consul-wan" in done.stdout
+        assert done.returncode == 2 and "-serve-consul" in done.stdout

@@ -4,6 +4,7 @@
 #include <array>
 #include <atomic>
 #include <chrono>
+#include <string>
 #include <string_view>
 
 #include "actors/runtime/elapsed_clock.hpp"
@@ -13,11 +14,22 @@
 namespace troupe::actors::link {
 
 inline constexpr std::string_view consul_is_incompatible =
-    "a troupe server serves only the Consul servers of other datacenters, with -serve-consul-wan; "
-    "see \"Migrating from Consul\" in the manual";
+    "a troupe server shares no Raft with Consul's servers, and serves Consul's agents only with "
+    "-serve-consul; see \"Migrating from Consul\" in the manual";
 
 // A connection's first byte. With TLS, another one follows inside, except for auto_encrypt.
-enum class consul_connection_type : char { tls = 3, yamux = 4, snapshot = 5, auto_encrypt = 7 };
+enum class consul_connection_type : char {
+  tls = 3,
+  yamux = 4,
+  snapshot = 5,
+  auto_encrypt = 7,
+  grpc = 8
+};
+
+struct consul_opening {
+  consul_connection_type type = consul_connection_type::yamux;
+  std::string received = {};  // of what follows the type
+};
 
 // Consul opens a connection with one byte for its type: Raft, TLS, multiplexed, snapshot, TLS for
 // auto_encrypt, or gRPC.

@@ -127,16 +127,32 @@ class exchange : public std::enable_shared_from_this<exchange> {
         });
   }
 
-  // Up to where a yamux session begins.
-  void accept_consul(char first, std::function<void()> then) {
-    if (first == static_cast<char>(consul_connection_type::tls))
+  // Up to the end of the TLS handshake and of the connection's type.
+  void accept_consul(char first, const decltype(greeter_needs::on_consul_rejected)& on_rejected,
+                     std::function<void(consul_opening)> then) {
+    using enum consul_connection_type;
+    const consul_connection_type outer{first};
+    const bool uses_tls = outer == tls || outer == auto_encrypt;
+    on_failed_ = [=, address = peer().address, next = std::move(on_failed_)](failure why) {
+      // Not a timeout or a closed connection, which the next attempt may not have.
+      if (is_handshake_rejection(why) && why.reason != messages::error_reason::handshake_rejected)
+        on_rejected(address, uses_tls ? "the TLS handshake failed: " + why.detail
+                                      : "it does not use TLS, and verify_incoming is set");
+      next(std::move(why));
+    };
+    if (uses_tls)
       ::recv((*stream_)->descriptor(), &first, 1, MSG_DONTWAIT);
-    receive_body(1, [this, then = std::move(then)](std::string_view type) {
-      if (type.front() == static_cast<char>(consul_connection_type::yamux))
-        return then();
-      reject_consul(
-          "Consul's gRPC, snapshot, Raft and auto_encrypt connections are not served; set "
-          "use_streaming_backend = false there");
+    receive_body(1, [this, outer, uses_tls, then = std::move(then)](std::string_view next) {
+      const consul_connection_type inner{next.front()};
+      if (uses_tls && !peer().is_sealed) {
+        log_rejected_consul_peer(peer().text(), "it uses TLS, and this server has no certificate");
+        return fail("the server has no certificate", messages::error_reason::handshake_failed);
+      }
+      if (outer == auto_encrypt)
+        return then({outer, std::string(next)});
+      if (inner == yamux || inner == snapshot || inner == grpc)
+        return then({inner});
+      reject_consul(consul_is_incompatible);
     });
   }
 
@@ -360,15 +376,16 @@ struct greeter::parts : std::enable_shared_from_this<greeter::parts> {
     }
     pending.push_back({last_number, one, &at, steady_now()});
     asio::post(at, [one, finish, stream = std::move(stream), time = needs.greeting_timeout,
-                    serves_consul = needs.admit_consul != nullptr]() mutable {
+                    serves_consul = needs.admit_consul != nullptr,
+                    on_rejected = needs.on_consul_rejected]() mutable {
       one->begin(std::move(stream));
       one->arm(time, true);
-      one->peek([one, finish, serves_consul](char first) {
+      one->peek([one, finish, serves_consul, on_rejected](char first) {
         if (is_consul_connection_type(first) && !serves_consul)
           return one->reject_consul(consul_is_incompatible);
         if (is_consul_connection_type(first))
-          return one->accept_consul(first, [one, finish] {
-            finish(connected{one->release({}).stream, {}, true});
+          return one->accept_consul(first, on_rejected, [one, finish](consul_opening opening) {
+            finish(connected{one->release({}).stream, {}, std::move(opening)});
           });
         one->receive([one, finish](std::string_view body) {
           auto greeting = parse_greeting(body);
@@ -385,9 +402,9 @@ struct greeter::parts : std::enable_shared_from_this<greeter::parts> {
     schedule_next();
     if (!made)
       return needs.on_refused();
-    if (made->runs_consul) {
-      const auto greeting = needs.admit_consul(made->stream->peer());
-      return greeting ? needs.on_connected({std::move(made->stream), *greeting, true})
+    if (made->consul) {
+      const auto greeting = needs.admit_consul(made->stream->peer(), made->consul->type);
+      return greeting ? needs.on_connected({std::move(made->stream), *greeting, made->consul})
                       : needs.on_refused();
     }
     const auto verdict = needs.judge(made->peer, made->stream->peer());

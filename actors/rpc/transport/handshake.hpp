@@ -12,6 +12,7 @@
 #include <vector>
 
 #include "actors/net/byte_stream.hpp"
+#include "actors/rpc/transport/consul_peers.hpp"
 #include "messages/cluster/link.pb.h"
 #include "messages/limits.hpp"
 #include "messages/limits/rpc.hpp"
@@ -33,7 +34,7 @@ std::string to_text(const socket_address& one);  // 127.0.0.1:8300, [::1]:8300
 struct connected {
   std::unique_ptr<net::byte_stream> stream;
   messages::LinkGreeting peer;
-  bool runs_consul = false;
+  std::optional<consul_opening> consul = {};  // if the peer has dialed with Consul's RPC
 };
 
 struct dial_plan {
@@ -67,7 +68,11 @@ struct greeter_needs {
       judge;
   // For a peer that speaks Consul's RPC, which has no greeting: what stands for one, if it is
   // accepted. Unset: none is.
-  std::function<std::optional<messages::LinkGreeting>(const net::peer_identity&)> admit_consul;
+  std::function<std::optional<messages::LinkGreeting>(const net::peer_identity&,
+                                                      consul_connection_type)>
+      admit_consul;
+  // With admit_consul. Called on any thread, when such a peer's TLS does not match this server's.
+  std::function<void(const std::string& address, const std::string& why)> on_consul_rejected;
   std::function<void(connected)> on_connected;
   std::function<void()> on_refused;  // not a greeting, not welcome, or too slow
   std::chrono::nanoseconds greeting_timeout = messages::limits::no_timeout;

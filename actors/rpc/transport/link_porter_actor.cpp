@@ -141,7 +141,7 @@ bool link_porter::drain(connection& one) {
 }
 
 void link_porter::open(inbound_number number, connected accepted) {
-  auto& [stream, peer, runs_consul] = accepted;
+  auto& [stream, peer, consul] = accepted;
   const auto keep = caf::strong_actor_ptr(ctrl());
   auto& made = connections_[number];
   made.since = now();
@@ -151,12 +151,13 @@ void link_porter::open(inbound_number number, connected accepted) {
   made.peer.is_remote = peer.datacenter() != node_.datacenter;
   if (!made.peer.is_remote && !peer.enrolls())
     made.claim = {peer.node(), peer.node_id(), peer.gossip_address()};
-  made.peer.proven_names = stream->peer().names;
+  if (!consul)  // its token alone decides whether Consul's client gets a certificate
+    made.peer.proven_names = stream->peer().names;
   made.peer.only_enrolls = peer.enrolls();
   made.may_reach_raft = peer.server() && !peer.enrolls() && peer.datacenter() == node_.datacenter;
   made.only_carries_raft = made.may_reach_raft && peer.process().ends_with(raft_suffix);
-  if (runs_consul)
-    made.channel = needs_.options.consul->accept(home(), std::move(stream));
+  if (consul)
+    made.channel = needs_.options.accept_consul(home(), std::move(stream), *consul);
   else
     made.channel = std::make_unique<frame_channel>(home().context(), std::move(stream),
                                                    needs_.options.frames, link_channel::needs());

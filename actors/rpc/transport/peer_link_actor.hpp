@@ -16,6 +16,7 @@
 #include <caf/response_promise.hpp>
 
 #include "actors/authorization/node_certificate.hpp"
+#include "actors/cluster_view/consul_callers.hpp"
 #include "actors/cluster_view/node_directory.hpp"
 #include "actors/cluster_view/seen_state.hpp"
 #include "actors/rpc/transport/frame_channel.hpp"
@@ -86,8 +87,11 @@ struct link_options {
   std::shared_ptr<const node_directory> nodes = nullptr;  // of a server
   std::function<bool(const std::string& gossip_address)> is_own_address = nullptr;
   std::shared_ptr<const foreign_protocol> consul = nullptr;
-  // Fails unless the peer may be served as a Consul server of another datacenter. Unset: none is.
-  std::function<messages::result<void>(const net::peer_identity&)> admit_consul = nullptr;
+  // Both are unset unless this server serves Consul's agents.
+  std::shared_ptr<actors::consul_callers> consul_callers = nullptr;
+  std::function<std::unique_ptr<link_channel>(io_thread&, std::unique_ptr<net::byte_stream>,
+                                              const consul_opening&)>
+      accept_consul = nullptr;
 };
 
 struct peer_link_needs {

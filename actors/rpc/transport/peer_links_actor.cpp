@@ -1,6 +1,7 @@
 #include "actors/rpc/transport/peer_links_actor.hpp"
 
 #include <algorithm>
+#include <functional>
 #include <future>
 #include <utility>
 
@@ -85,8 +86,12 @@ result<std::optional<std::uint16_t>> peer_links::open() {
   greeting.judge = [this](const m::LinkGreeting& said, const net::peer_identity& peer) {
     return judge(said, peer);
   };
-  if (needs_.options.admit_consul)
-    greeting.admit_consul = [this](const net::peer_identity& peer) { return admit_consul(peer); };
+  if (const auto callers = needs_.options.consul_callers) {
+    greeting.admit_consul = std::bind_front(&peer_links::admit_consul, this);
+    greeting.on_consul_rejected = [callers](const std::string& address, const std::string& why) {
+      callers->reject(address, why, steady_now());
+    };
+  }
   greeting.on_connected = [this](connected made) { on_connected(std::move(made)); };
   greeting.on_refused = [this] { ++inbound_refused_; };
   greeting.greeting_timeout = needs_.options.greeting_timeout;
@@ -249,6 +254,21 @@ m::LinkStatuses peer_links::statuses() const {
 
 // -- connections of other nodes -----------------------------------------------------------
 
+const char* peer_links::credentials_error(const m::LinkGreeting& greeting,
+                                          const net::peer_identity& peer) const {
+  const auto& options = needs_.options;
+  if (greeting.enrolls())
+    return nullptr;
+  if (options.wants_certificate && !peer.has_certificate)
+    return "no client certificate was presented, and verify_incoming is set";
+  if (options.wants_certificate && is_service(peer))
+    return "a service's leaf certificate cannot be used as an agent certificate";
+  if (options.is_revoked &&
+      options.is_revoked(identity_of(greeting, peer.names, options.certificates)))
+    return "this node has been revoked; see `troupe acl node list-revoked`";
+  return nullptr;
+}
+
 m::LinkVerdict peer_links::judge(const m::LinkGreeting& greeting,
                                  const net::peer_identity& peer) const {
   m::LinkVerdict verdict;
@@ -267,14 +287,8 @@ m::LinkVerdict peer_links::judge(const m::LinkGreeting& greeting,
     verdict.set_reason("the peer has the same node ID as this node");
   else if (greeting.enrolls() && !(needs_.options.enrolls_others && peer.is_sealed))
     verdict.set_reason("this agent does not issue certificates");
-  else if (!greeting.enrolls() && needs_.options.wants_certificate && !peer.has_certificate)
-    verdict.set_reason("no client certificate was presented, and verify_incoming is set");
-  else if (!greeting.enrolls() && needs_.options.wants_certificate && is_service(peer))
-    verdict.set_reason("a service's leaf certificate cannot be used as an agent certificate");
-  else if (!greeting.enrolls() && needs_.options.is_revoked &&
-           needs_.options.is_revoked(
-               identity_of(greeting, peer.names, needs_.options.certificates)))
-    verdict.set_reason("this node has been revoked; see `troupe acl node list-revoked`");
+  else if (const auto* why = credentials_error(greeting, peer))
+    verdict.set_reason(why);
   else if (greeting.server() && !greeting.enrolls() &&
            (is_enrolled_client(peer) ||
             (needs_.options.proves_server && !needs_.options.proves_server(greeting, peer)))) {
@@ -296,16 +310,18 @@ m::LinkVerdict peer_links::judge(const m::LinkGreeting& greeting,
 }
 
 // The greeting names no server and no datacenter, so that only a request's token grants anything.
-std::optional<m::LinkGreeting> peer_links::admit_consul(const net::peer_identity& peer) const {
+std::optional<m::LinkGreeting> peer_links::admit_consul(const net::peer_identity& peer,
+                                                        consul_connection_type type) const {
   m::LinkGreeting greeting;
   greeting.set_protocol(link_protocol);
   greeting.set_node("consul@" + peer.address);
   greeting.set_process("consul/" + std::to_string(last_inbound_.value));
-  auto why = judge(greeting, peer).reason();
-  if (const auto admitted = needs_.options.admit_consul(peer); !admitted)
-    why = admitted.error().detail;
-  if (is_enrolled_client(peer))
-    why = "the certificate is that of a client agent";
+  // Where no certificates are issued, a caller that may connect anyway is told so by its call.
+  const bool wants_certificate = type == consul_connection_type::auto_encrypt;
+  greeting.set_enrolls(wants_certificate && needs_.options.enrolls_others);
+  const auto why = judge(greeting, peer).reason();
+  if (const auto* lasting = credentials_error(greeting, peer))
+    needs_.options.consul_callers->reject(peer.address, lasting, steady_now());
   if (why.empty())
     return greeting;
   log_rejected_consul_peer(peer.text(), why);

@@ -87,7 +87,11 @@ class peer_links : public io_actor<peer_links_actor> {
   void make_porters();
   m::LinkStatuses statuses() const;
 
-  std::optional<m::LinkGreeting> admit_consul(const net::peer_identity& peer) const;
+  std::optional<m::LinkGreeting> admit_consul(const net::peer_identity& peer,
+                                              consul_connection_type type) const;
+  // Null: its certificate lets it connect, or it needs none.
+  const char* credentials_error(const m::LinkGreeting& greeting,
+                                const net::peer_identity& peer) const;
   bool is_raft_peer(const m::LinkGreeting& greeting) const;
   std::string counted_as(const m::LinkGreeting& greeting, const std::string& address) const;
   bool has_room_for(const m::LinkGreeting& greeting) const;

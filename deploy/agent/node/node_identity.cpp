@@ -13,6 +13,7 @@
 #include "deploy/agent/node/seen_state_files.hpp"
 #include "gateway/grpc/envoy_versions.hpp"
 #include "messages/catalog/locality.hpp"
+#include "messages/cluster/consul_member.hpp"
 #include "messages/cluster/feature_level.hpp"
 #include "messages/ensure.hpp"
 #include "messages/go_compat/go_duration.hpp"
@@ -165,6 +166,8 @@ messages::Member lan_member(const agent_config& config, const std::string& id) {
       tags["grpc_port"] = std::to_string(config.ports.grpc);
     if (config.ports.grpc_tls > 0)
       tags["grpc_tls_port"] = std::to_string(config.ports.grpc_tls);
+    if (config.serve_consul)
+      tags[messages::serves_consul_tag] = "1";
     if (config.read_replica) {
       tags["read_replica"] = "1";
       tags["nonvoter"] = "1";

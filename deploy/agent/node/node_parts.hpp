@@ -81,6 +81,10 @@ struct cluster_view {
   std::shared_ptr<actors::server_facts> facts = std::make_shared<actors::server_facts>();
   std::shared_ptr<actors::node_directory> nodes = std::make_shared<actors::node_directory>();
   shared_latest<actors::bootstrap_wait> bootstrap_wait = make_latest<actors::bootstrap_wait>();
+  std::shared_ptr<actors::consul_callers> consul_callers =
+      std::make_shared<actors::consul_callers>();
+  shared_latest<messages::consul_verdicts> consul_verdicts =
+      make_latest<messages::consul_verdicts>();
 
   find_raft_peer raft_peer_finder() const;
 };

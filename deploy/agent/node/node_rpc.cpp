@@ -10,7 +10,9 @@
 #include "actors/external_check/registration.hpp"
 #include "actors/gossip_member/endpoint.hpp"
 #include "actors/lookup/lookup_actor.hpp"
+#include "actors/net/pem_files.hpp"
 #include "actors/rpc/consul/channel.hpp"
+#include "actors/rpc/consul/inbound/inbound_channel.hpp"
 #include "actors/rpc/router/router_actor.hpp"
 #include "actors/rpc/signing_limit.hpp"
 #include "actors/rpc/transport/link_directory.hpp"
@@ -21,6 +23,7 @@
 #include "deploy/agent/node/node_identity.hpp"
 #include "deploy/agent/node/node_parts.hpp"
 #include "messages/network/host_port.hpp"
+#include "storage/ca/read_authority.hpp"
 #include "storage/catalog/tag_fence.hpp"
 
 namespace troupe::agent {
@@ -35,19 +38,38 @@ actors::consul::local_agent consul_client_of(const agent_config& config) {
           config.primary_datacenter};
 }
 
-result<void> admit_consul_server(const agent_config& config, const actors::wan::federation& known,
-                                 const actors::net::peer_identity& peer) {
-  const auto is_its_datacenter = [&](const auto& each) {
-    return each.name != config.datacenter &&
-           names_a_server(peer.names, each.name, config.domain, true);
+// Certificates only: such a file may hold a key too.
+std::vector<std::string> manual_roots_of(const actors::net::tls_settings& tls) {
+  namespace net = actors::net;
+  std::vector<std::string> all;
+  const auto add = [&all](const result<net::certificate_list>& found) {
+    for (std::size_t i = 0; found && i < found->size(); ++i) {
+      if (auto pem = messages::certificates::certificate_pem((*found)[i].get()))
+        all.push_back(*std::move(pem));
+    }
   };
-  const auto& tls = config.resolved_tls;
-  if ((!tls.seals_links && !tls.refuses_plain_links) ||
-      std::ranges::any_of(known.datacenters, is_its_datacenter))
-    return {};
-  return messages::failure{messages::errc::forbidden,
-                           "its certificate must name " + server_name_of("dc", config.domain) +
-                               ", where dc is another datacenter of the WAN pool"};
+  if (const auto file = net::read_pem_file(tls.ca_file))
+    add(net::parse_certificates(*file));
+  if (!tls.ca_path.empty())
+    add(net::read_certificate_directory(tls.ca_path));
+  return all;
+}
+
+void serve_consul(const agent_config& config, const actors::node_context& node,
+                  const cluster_view& view, actors::link::link_options& options) {
+  const auto trust = [&tls = config.resolved_tls, state = node.state, &server = view.leads] {
+    actors::consul::tls_trust found{
+        {}, manual_roots_of(tls.internal), tls.checks_server_names, server.shown_index()};
+    // The client watches the roots from then on, so they may be outdated or missing.
+    if (const auto txn = storage::read_transaction::open(*state))
+      found.roots.mutable_meta()->set_index(storage::read_ca_roots(*txn, found.roots));
+    return found;
+  };
+  options.consul_callers = view.consul_callers;
+  options.accept_consul = [inbound = actors::consul::inbound_options{view.consul_callers, trust}](
+                              actors::io_thread& home, auto stream, const auto& opening) {
+    return actors::consul::make_inbound_channel(home, std::move(stream), opening, inbound);
+  };
 }
 
 bool intentions_allow_by_default(const agent_config& config) {
@@ -196,9 +218,7 @@ result<void> rpc_actors::start_links() {
   security.seal_links(needs.options);
   security.identify_peers(needs.options);
   if (config.server && config.serve_consul)
-    needs.options.admit_consul = [this](const actors::net::peer_identity& peer) {
-      return admit_consul_server(config, *view.datacenters->load(), peer);
-    };
+    serve_consul(config, host.context, view, needs.options);
   needs.options.consul = actors::consul::make_protocol(
       consul_client_of(config), needs.options.stream_to != nullptr,
       [rejected = security.is_rejected_by_consul](bool is_accepted) { *rejected = !is_accepted; });

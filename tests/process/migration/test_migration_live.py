@@ -26,7 +26,7 @@ from support.ports import free_port
 
 CONSUL = os.environ.get("CONSUL")
 pytestmark = [pytest.mark.consul, pytest.mark.safety]
-MIXED = "a troupe server serves only the Consul servers of other datacenters"
+MIXED = "serves Consul's agents only with -serve-consul"
 
 
 def eventually(condition, what):

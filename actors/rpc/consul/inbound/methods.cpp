@@ -6,6 +6,8 @@
 #include <utility>
 #include <vector>
 
+#include "actors/acl/consul_policies.hpp"
+#include "actors/rpc/consul/inbound/agent_csr.hpp"
 #include "actors/rpc/request_type.hpp"
 #include "messages/agent/agent.pb.h"
 #include "messages/catalog/catalog.pb.h"
@@ -101,6 +103,21 @@ m::failure invalid_operation(const value& name) {
   return {m::errc::bad_request, "Invalid operation " + m::go_quote(name.bytes)};
 }
 
+// Consul's clients act on texts such as "Permission denied", so this has none of them.
+m::failure unserved(std::string_view method) {
+  const auto starts_with_any = [method](std::initializer_list<std::string_view> prefixes) {
+    return std::ranges::any_of(prefixes, [method](auto each) { return method.starts_with(each); });
+  };
+  std::string advice = "send the request to a troupe agent of that datacenter";
+  if (starts_with_any({"AutoConfig."}))
+    advice = "use auto_encrypt or certificate files in place of auto_config";
+  if (starts_with_any({"ConfigEntry.Resolve", "ConnectCA.Sign", "DiscoveryChain.",
+                       "Intention.Match", "Internal.IntentionUpstreams"}))
+    advice = "sidecars and gateways need a troupe agent";
+  return {m::errc::unknown_request, "troupe's servers do not serve this " + m::go_quote(method) +
+                                        " request to Consul's agents: " + advice};
+}
+
 // -- keys and sessions --------------------------------------------------------------------
 
 translation serve_key_write(const value& arguments) {
@@ -193,6 +210,10 @@ translation serve_service_dump(const value& arguments) {
   return request_named("MeshGatewaysQuery", object(), members("instances=Nodes"));
 }
 
+translation serve_coordinate(const value& arguments) {
+  return request_named("UpdateCoordinate", object({{"entry", arguments}}), members({}));
+}
+
 // -- prepared queries -----------------------------------------------------------------------
 
 m::failure query_not_found() {
@@ -213,6 +234,18 @@ m::result<value> encode_one_query(const m::PreparedQueries& response) {
   return response.queries().empty() ? query_not_found() : members("queries=Queries")(response);
 }
 
+translation serve_query_execution(const value& arguments) {
+  const auto& agent = arguments["Agent"];
+  const bool is_agent_here = agent["Datacenter"].bytes == arguments["Datacenter"].bytes;
+  return request_named("PreparedQueryExecute",
+                       object({{"id_or_name", arguments["QueryIDOrName"]},
+                               {"limit", arguments["Limit"]},
+                               {"connect", arguments["Connect"]},
+                               {"source_address", arguments["Source"]["Ip"]},
+                               {"agent_node", is_agent_here ? agent["Node"] : value()}}),
+                       typed(encode_query_result));
+}
+
 translation serve_query_write(const value& arguments) {
   const auto& operation = arguments["Op"].bytes;
   const auto& query = arguments["Query"];
@@ -222,6 +255,122 @@ translation serve_query_write(const value& arguments) {
     return invalid_operation(arguments["Op"]);
   return proposal("query_set", object({{"query", query}, {"create", operation == "create"}}),
                   "query_id");
+}
+
+// -- tokens ---------------------------------------------------------------------------------
+
+using rights_encoder =
+    std::function<m::result<value>(const m::AclRights& rights, const m::AclPolicy& merged)>;
+
+// The query by which troupe's clients resolve a token, so that both decide alike.
+translation resolve_rights(const value& arguments, rights_encoder encode) {
+  return request_named("AclRightsQuery", object(),
+                       [encode = std::move(encode), datacenter = arguments["Datacenter"].bytes](
+                           const Message& response) -> m::result<value> {
+                         const auto& rights = static_cast<const m::AclRights&>(response);
+                         if (!rights.settings().enabled())
+                           return m::failure{m::errc::unauthorized, "ACL support disabled"};
+                         if (!rights.known())
+                           return m::failure{m::errc::forbidden, "ACL not found"};
+                         return encode(rights, tokens::merged_policy(rights, datacenter));
+                       });
+}
+
+// After this error a client drops the token from its cache, reads it again, and retries. It would
+// cache an empty result for good.
+m::failure outdated_token() {
+  return {m::errc::forbidden, "Permission denied: the token's policies have changed"};
+}
+
+m::result<value> encode_own_token(const m::AclTokens& response) {
+  return response.tokens().empty() ? object() : object({{"Token", whole(response.tokens(0))}});
+}
+
+// A client resolves tokens with stale reads. Any other is for /v1/acl/token/self.
+translation serve_token_read(const value& arguments) {
+  const auto& secret = arguments["TokenID"].bytes;
+  if (arguments["TokenIDType"].bytes != "secret" || secret != arguments["Token"].bytes)
+    return unserved("ACL.TokenRead");
+  if (arguments["AllowStale"].is_zero())
+    return request_named("AclTokenGet", object(), typed(encode_own_token));
+  return resolve_rights(arguments, [secret](const auto& rights, const auto& merged) {
+    m::AclTokens found;
+    auto& token = *found.add_tokens();
+    token.set_accessor_id(rights.accessor_id());
+    token.set_secret_id(secret);
+    token.set_expiration_time(rights.expiration_time());
+    token.add_policies()->set_id(merged.id());
+    token.mutable_policies(0)->set_name(merged.name());
+    return encode_own_token(found);
+  });
+}
+
+translation serve_policy_resolution(const value& arguments) {
+  return resolve_rights(
+      arguments, [ids = arguments["PolicyIDs"].items](const auto&, const auto& merged) {
+        if (ids.size() != 1 || ids.front().bytes != merged.id())
+          return m::result<value>(outdated_token());
+        return m::result<value>(object({{"Policies", array(std::array{whole(merged)})}}));
+      });
+}
+
+translation serve_login(const value& arguments) {
+  return plain("AclLogin", "auth_method=AuthMethod bearer_token=BearerToken meta=Meta",
+               typed(+[](const m::AclLoggedIn& response) -> m::result<value> {
+                 return whole(response.token());
+               }))(arguments["Auth"]);
+}
+
+m::result<value> encode_logout(const m::CommandResult& outcome) {
+  if (outcome.acl().missing())
+    return m::failure{m::errc::forbidden, "ACL not found"};
+  if (!outcome.error().empty())
+    return m::failure{m::errc::forbidden, outcome.error()};
+  return value(literal(true));
+}
+
+translation serve_logout(const value& arguments) {
+  auto propose = std::make_unique<m::Propose>();
+  propose->mutable_command()->mutable_acl()->set_logout(arguments["Token"].bytes);
+  return translated_call{std::move(propose), typed(encode_logout)};
+}
+
+// -- auto_encrypt ---------------------------------------------------------------------------
+
+value encode_certificate(const m::Enrolled& issued, const std::string& node,
+                         const tls_trust& trust) {
+  // A client takes a renewed certificate only if its index is higher.
+  const auto index = std::max(issued.meta().index(), trust.applied_index);
+  return object({{"CertPEM", issued.certificate()},
+                 {"Agent", node},
+                 {"ValidAfter", go_time_bytes(issued.valid_after())},
+                 {"ValidBefore", go_time_bytes(issued.valid_before())},
+                 {"CreateIndex", index},
+                 {"ModifyIndex", index}});
+}
+
+// A client renews with ConnectCA.Sign, by which it also requests the certificates of services.
+translation serve_signing(const std::string& method, const value& arguments,
+                          const trust_source& source) {
+  auto request = read_agent_csr(arguments["CSR"].bytes, arguments["Datacenter"].bytes);
+  if (!request)
+    return request.error();
+  if (request->node().empty())
+    return unserved(method);
+  const auto encode = [is_first = method == auto_encrypt_method, node = request->node(),
+                       source](const Message& response) -> m::result<value> {
+    const auto trust = source();
+    auto issued = encode_certificate(static_cast<const m::Enrolled&>(response), node, trust);
+    if (!is_first)
+      return issued;
+    auto roots = whole(trust.roots);
+    set(roots, "Index", trust.roots.meta().index());
+    return object({{"IssuedCert", std::move(issued)},
+                   {"ConnectCARoots", std::move(roots)},
+                   {"ManualCARoots", array(trust.manual_roots)},
+                   {"VerifyServerHostname", trust.verifies_server_hostname}});
+  };
+  return translated_call{std::make_unique<m::EnrollRequest>(*std::move(request)), encode};
 }
 
 // -- gossip and Raft ------------------------------------------------------------------------
@@ -249,15 +398,16 @@ translation serve_event(const value& arguments) {
       members({}));
 }
 
-m::result<value> encode_leader(const m::RaftStatus& response) {
-  return whole(response, "leader_address");
-}
-
 m::result<value> encode_peers(const m::RaftStatus& response) {
   std::vector<std::string> addresses;
   for (const auto& server : response.configuration().servers())
     addresses.push_back(server.address());
   return array(addresses);
+}
+
+// For a result that is not a struct.
+result_encoder only_field(std::string name) {
+  return [name = std::move(name)](const Message& response) { return whole(response, name); };
 }
 
 using method_table = std::map<std::string_view, served_method>;
@@ -307,17 +457,24 @@ method_table make_served_methods() {
          return serve_instances<m::ServiceHealthQuery>(given, "instances=Nodes");
        }},
       {"Internal.ServiceDump", serve_service_dump},
+      {"Catalog.ListDatacenters", plain("DatacentersQuery", "", only_field("names"))},
+      {"Coordinate.ListDatacenters", plain("DatacenterMapsQuery", "", only_field("maps"))},
+      {"Coordinate.Update", serve_coordinate},
+      {"ACL.TokenRead", serve_token_read},
+      {"ACL.PolicyResolve", serve_policy_resolution},
+      // Only a token that the client has cached from Consul's servers has roles.
+      {"ACL.RoleResolve", [](const value&) -> translation { return outdated_token(); }},
+      {"ACL.Login", serve_login},
+      {"ACL.Logout", serve_logout},
       {"PreparedQuery.Apply", serve_query_write},
       {"PreparedQuery.Get", plain("PreparedQueryGet", "id=QueryID", typed(encode_one_query))},
-      {"PreparedQuery.Execute",
-       plain("PreparedQueryExecute", "id_or_name=QueryIDOrName limit=Limit connect=Connect",
-             typed(encode_query_result))},
+      {"PreparedQuery.Execute", serve_query_execution},
       {"PreparedQuery.ExecuteRemote",
        plain("PreparedQueryExecute", "definition=Query limit=Limit connect=Connect",
              typed(encode_query_result))},
       {"Internal.KeyringOperation", serve_keyring},
       {"Internal.EventFire", serve_event},
-      {"Status.Leader", plain("RaftStatusQuery", "", typed(encode_leader))},
+      {"Status.Leader", plain("RaftStatusQuery", "", only_field("leader_address"))},
       {"Status.Peers", plain("RaftStatusQuery", "", typed(encode_peers))},
   };
   for (const auto& [method, type, fields, results] : plain_methods)
@@ -355,19 +512,18 @@ m::result<void> add_common_arguments(const value& arguments, Message& request) {
 
 }  // namespace
 
-translation translate_call(const std::string& method, const value& arguments) {
+translation translate_call(const std::string& method, const value& arguments,
+                           const trust_source& trust) {
   static const auto methods = make_served_methods();
   const auto found = methods.find(method);
   const auto is_scoped = [&](const char* name) {
     return !arguments[name].is_zero() && arguments[name].bytes != "default";
   };
-  if (found == methods.end() || !arguments["PeerName"].is_zero() || is_scoped("Namespace") ||
-      is_scoped("Partition"))
-    return m::failure{m::errc::unknown_request,
-                      "that datacenter runs troupe, and does not serve this " +
-                          m::go_quote(method) +
-                          " request to Consul's servers; send it to an agent there"};
-  auto made = found->second(arguments);
+  const bool signs = method == auto_encrypt_method || method == "ConnectCA.Sign";
+  if ((found == methods.end() && !signs) || !arguments["PeerName"].is_zero() ||
+      is_scoped("Namespace") || is_scoped("Partition"))
+    return unserved(method);
+  auto made = signs ? serve_signing(method, arguments, trust) : found->second(arguments);
   if (const auto added = made ? add_common_arguments(arguments, *made->request) : made.error();
       !added)
     return added.error();
