@@ -99,13 +99,16 @@ void agent_reports::receive(const m::AgentProblemReport& report, steady_time now
 void agent_reports::review(const m::Members& members, steady_time now) {
   const auto limit =
       missed_reports_max * report_interval(static_cast<std::size_t>(members.members_size()));
+  consul.review(members);
   const auto before = std::exchange(heard_, {});
   for (const auto& member : members.members()) {
     if (member.status() != m::Member::ALIVE)
       continue;
     const auto known = before.find(member.name());
     const auto heard = heard_[member.name()] = known == before.end() ? now : known->second;
-    if (now - heard > limit || !member.tags().contains(m::troupe_version_tag))
+    if (m::is_consul_client(member))
+      keep(member.name(), consul.problems_of(member));
+    else if (now - heard > limit || !member.tags().contains(m::troupe_version_tag))
       keep(member.name(), {silent_agent(member)});
   }
   std::erase_if(problems_, [&](const auto& each) { return !heard_.contains(each.first); });

@@ -7,6 +7,7 @@
 #include <optional>
 #include <string>
 
+#include "actors/problems/consul_clients.hpp"
 #include "actors/problems/kinds.hpp"
 #include "messages/agent/agent.pb.h"
 
@@ -29,6 +30,9 @@ class agent_reports {
   // Forgets agents that are not alive, and finds the silent ones among the others.
   void review(const m::Members& members, steady_time now);
   problem_set all() const;
+
+  // They cannot report, so the servers do it for them.
+  consul_clients consul;
 
  private:
   void keep(const std::string& node, problem_set found);

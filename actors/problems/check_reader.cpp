@@ -5,6 +5,7 @@
 
 #include "messages/catalog/check_ids.hpp"
 #include "messages/catalog/kubernetes_sync.hpp"
+#include "messages/cluster/consul_member.hpp"
 #include "messages/text/utf8.hpp"
 #include "storage/catalog/catalog_counts.hpp"
 #include "storage/catalog/catalog_rows.hpp"
@@ -42,6 +43,8 @@ failing_check::role role_of(const m::HealthCheck& check) {
     return role::gossip;
   if (m::is_exclusion(check))
     return role::exclusion;
+  if (check.check_id() == m::rejection_check_id && check.service_id().empty())
+    return role::rejection;
   return m::is_maintenance(check.check_id()) ? role::maintenance : role::plain;
 }
 

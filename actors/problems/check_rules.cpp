@@ -147,6 +147,8 @@ class check_grouping {
         return as("node_down", warning, " is down");
       case role::exclusion:
         return as("node_unresponsive", warning, " is unresponsive");
+      case role::rejection:
+        return as("agent_rejected", critical, " runs Consul, and the servers reject it");
       case role::maintenance:
         return as("maintenance", maintenance, " is in maintenance");
       default:

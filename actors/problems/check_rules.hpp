@@ -14,7 +14,7 @@ namespace troupe::actors::problems {
 
 struct failing_check {
   // Of two checks with the same status, the first role explains more.
-  enum class role : std::uint8_t { gossip, exclusion, maintenance, plain, alias };
+  enum class role : std::uint8_t { gossip, exclusion, rejection, maintenance, plain, alias };
 
   role is = role::plain;
   bool is_critical = true;

@@ -97,6 +97,12 @@ constexpr kind kinds[] = {
      "Run `troupe status` on it. It needs the servers' RPC port and node:write for its name."},
     {"agent_version", catalog, "It does not report its own problems",
      "Upgrade the agent, or switch it to troupe."},
+    {"agent_rejected", catalog, no_instances,
+     "Switch it to troupe, or set serve_consul on the servers and fix the cause that is shown. See "
+     "migration.md#leave-hosts-on-consul."},
+    {"consul_client", catalog, "Those requests fail",
+     "Send them to a troupe agent, or switch this one to troupe. See "
+     "migration.md#leave-hosts-on-consul."},
     condition_kinds::slow_disk,
     condition_kinds::cluster_conflict,
     condition_kinds::cluster_refused,
@@ -160,6 +166,9 @@ constexpr std::pair<std::string_view, std::string_view> remedies[] = {
     {"consul_refused",
      "Start the troupe servers. To use Consul's, stop this agent and delete seen-state in its data "
      "directory. See trial.md#if-the-agent-refuses-consuls-servers."},
+    {"consul_streaming",
+     "Set use_streaming_backend = false on that agent, and restart it. See "
+     "migration.md#leave-hosts-on-consul."},
     {"dns_token",
      "Run `troupe secure dns` once for all enrolled agents, or correct acl.tokens.dns on this one. "
      "See production.md#let-dns-find-services."},

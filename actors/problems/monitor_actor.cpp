@@ -37,6 +37,7 @@ constexpr auto tick_tolerance = 100ms;  // a tick that ran late must not cost it
 constexpr auto poll_interval = 2s;
 constexpr auto clock_skew_max = 1min;
 constexpr auto slow_poll_interval = 3s;
+constexpr auto roots_delay_max = 10s;
 constexpr auto interval_per_edge = 20ms;          // bounds the share of a core in a large mesh
 constexpr auto interval_per_agent_problem = 5ms;  // likewise: each response to a server has all
 
@@ -84,6 +85,7 @@ class monitor_state : public actor_state<problem_monitor_actor> {
     if (!is_server())
       return;
     follow_leadership();
+    publish_consul_verdicts();
     poll_cluster();
     poll_datacenters();
     publish();
@@ -148,6 +150,15 @@ class monitor_state : public actor_state<problem_monitor_actor> {
     idle_features_ = node_.conditions->hold(std::move(idle));
   }
 
+  // A new server trusts the certificates of auto_encrypt only once a leader has given it the roots.
+  void add_consul_callers(m::AgentProblemReport& report) {
+    if (is_reported_)
+      knows_roots_at_ = std::min(knows_roots_at_, now().steady + roots_delay_max);
+    if (now().steady < knows_roots_at_)
+      settings_.consul_callers->forget_rejections();
+    settings_.consul_callers->add_to(report, steady_now());
+  }
+
   void send_report() {
     const std::string source = "the agents";
     auto report = make_report(node_.name, lasting_);
@@ -157,6 +168,8 @@ class monitor_state : public actor_state<problem_monitor_actor> {
       return;
     if (is_server())
       *report.mutable_replaced() = marks_ahead(*settings_.marks->load(), leader_marks_);
+    if (settings_.consul_callers)
+      add_consul_callers(report);
     const auto then = [this, source, content,
                        sent = now().wall](const m::result<m::Problems>& all) {
       is_reported_ = all.has_value();
@@ -206,6 +219,7 @@ class monitor_state : public actor_state<problem_monitor_actor> {
     if (own_work(report.context(), node_.datacenter)) {
       for (auto& each : reports_->all())
         *all.add_problems() = std::move(each);
+      reports_->consul.receive(report);
       merge_marks(report.replaced());
       if (const auto own = settings_.marks->load(); own->version() != report.replaced().version())
         *all.mutable_replaced() = *own;
@@ -218,6 +232,15 @@ class monitor_state : public actor_state<problem_monitor_actor> {
       reports_.reset();
     else if (!reports_)
       reports_.emplace(agents_, now().steady);
+  }
+
+  void publish_consul_verdicts() {
+    static const m::consul_verdicts none;
+    const auto& current = reports_ ? reports_->consul.verdicts() : none;
+    if (current == consul_verdicts_ || !settings_.on_consul_verdicts)
+      return;
+    consul_verdicts_ = current;
+    settings_.on_consul_verdicts(current);
   }
 
   void fail(const std::string& source, const std::string& why) {
@@ -285,6 +308,7 @@ class monitor_state : public actor_state<problem_monitor_actor> {
                        as_this_node<m::MembersQuery>(), [this](const auto& members) {
                          if (members && reports_)
                            reports_->review(*members, now().steady);
+                         publish_consul_verdicts();
                        });
   }
 
@@ -356,6 +380,7 @@ class monitor_state : public actor_state<problem_monitor_actor> {
   problem_set announced_;  // the same, without those that the servers must confirm
   problem_gauges gauges_{own_conditions, "dns"};
   steady_time started_ = now().steady;
+  steady_time knows_roots_at_ = steady_time::max();
   bool is_reported_ = false;
   bool knows_live_server_ = true;
   int traffic_edges_ = 0;
@@ -364,6 +389,7 @@ class monitor_state : public actor_state<problem_monitor_actor> {
   std::optional<unix_time> unreported_since_;
   problem_set agents_;                    // as the leader last listed them
   std::optional<agent_reports> reports_;  // while this server leads
+  m::consul_verdicts consul_verdicts_;    // as last published
   std::vector<std::string> datacenters_;
   departed_servers departed_servers_;
 };

@@ -10,10 +10,12 @@
 #include <caf/actor.hpp>
 
 #include "actors/cluster_view/bootstrap_wait.hpp"
+#include "actors/cluster_view/consul_callers.hpp"
 #include "actors/problems/agent_rules.hpp"
 #include "actors/problems/interface.hpp"
 #include "actors/runtime/latest.hpp"
 #include "actors/runtime/node_context.hpp"
+#include "messages/cluster/consul_member.hpp"
 
 namespace troupe::actors::problems {
 
@@ -30,6 +32,9 @@ struct monitor_settings {
   std::function<bool()> has_lost_voters = {};  // a recovery has left it as the only voter
   bool has_mesh = false;
   bool has_peering = false;
+  std::shared_ptr<actors::consul_callers> consul_callers = {};
+  // Called when they change. Only the leader has any.
+  std::function<void(const m::consul_verdicts&)> on_consul_verdicts = {};
 };
 
 problem_monitor_actor start(const node_context& node, monitor_settings settings);

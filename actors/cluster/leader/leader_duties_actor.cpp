@@ -116,7 +116,8 @@ class leader_duties_state : public actor_state<leader_duties_actor> {
 
   void on_member_event(const m::MemberEvent& event) {
     members_->take(event, now());
-    // An event without members means that other servers are foreign now.
+    // An event without members means that other servers are foreign now, or that a Consul client's
+    // verdict has changed.
     if (self_->leads())
       member_round_.due = std::min(member_round_.due,
                                    event.members().empty() ? now() : members_->next_round(now()));

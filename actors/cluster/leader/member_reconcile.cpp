@@ -6,6 +6,7 @@
 
 #include "messages/catalog/check_ids.hpp"
 #include "messages/catalog/owned_tags.hpp"
+#include "messages/cluster/consul_member.hpp"
 #include "messages/cluster/server_tags.hpp"
 
 namespace troupe::actors {
@@ -287,6 +288,32 @@ std::vector<messages::Command> reconcile_steps(const Member& member, const membe
     steps.insert(steps.end() - (has_failed ? 0 : 1), removals.begin(), removals.end());
   }
   return steps;
+}
+
+void reconcile_rejection(const Member& member, const member_rows& rows,
+                         const std::string& rejection, std::vector<messages::Command>& steps) {
+  HealthCheck check;
+  check.set_node(member.name());
+  check.set_check_id(std::string(messages::rejection_check_id));
+  check.set_name("Agent Rejected");
+  check.set_status("critical");
+  check.set_output(rejection);
+  if (rejection.empty()) {
+    if (std::ranges::count(rows.checks.checks(), check.check_id(), &HealthCheck::check_id) == 0)
+      return;
+    auto& removal = *steps.emplace_back().mutable_deregister();
+    removal.set_datacenter(rows.services.node().datacenter());
+    removal.set_node(member.name());
+    removal.set_check_id(check.check_id());
+    return;
+  }
+  if (steps.empty() || !steps.back().has_register_()) {
+    if (has_check(rows, check))
+      return;
+    steps.push_back(node_registration(rows.services.node()));
+    steps.back().mutable_register_()->set_skip_node_update(true);
+  }
+  *steps.back().mutable_register_()->add_checks() = std::move(check);
 }
 
 }  // namespace troupe::actors

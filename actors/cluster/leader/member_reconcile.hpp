@@ -37,6 +37,11 @@ std::optional<messages::Command> free_name(const messages::Member& member, const
 std::vector<messages::Command> reconcile_steps(const messages::Member& member,
                                                const member_rows& rows, const messages::Node& self);
 
+// Extends `steps` so that a live client has the rejection check exactly if `rejection` is not
+// empty. The check joins a registration among them, so that the node is not healthy in between.
+void reconcile_rejection(const messages::Member& member, const member_rows& rows,
+                         const std::string& rejection, std::vector<messages::Command>& steps);
+
 // A member of that name that has left, or that is silent; of this one the catalog knows the rest.
 messages::Member left_member(const std::string& name);
 messages::Member silent_member(const std::string& name);

@@ -35,8 +35,10 @@ member_rows read_leader_rows(const storage::read_transaction& catalog, const std
   *rows.services.mutable_node() = std::move(*node);
   if (auto service = catalog.get<service_table>(service_table::key(name, "consul")))
     *rows.services.add_services() = std::move(*service);
-  if (auto check = catalog.get<check_table>(check_table::key(name, messages::serf_health_id)))
-    *rows.checks.add_checks() = std::move(*check);
+  for (const auto id : {messages::serf_health_id, messages::rejection_check_id}) {
+    if (auto check = catalog.get<check_table>(check_table::key(name, id)))
+      *rows.checks.add_checks() = std::move(*check);
+  }
   return rows;
 }
 
@@ -63,8 +65,15 @@ member_reconciler::member_reconciler(reconcile_options options, messages::Node s
 
 void member_reconciler::take(const messages::MemberEvent& event, time_point now) {
   heard_.take(event, now);
+  const bool served_consul = !serving_consul_.empty();
   for (const auto& member : event.members())
     take_member(with_catalog_tags(member), event.kind() == messages::MemberEvent::REAPED);
+  if (!work_ || !served_consul || !serving_consul_.empty())
+    return;
+  for (const auto& [name, member] : members_) {
+    if (messages::is_consul_client(member))
+      work_->mark_changed(name);
+  }
 }
 
 void member_reconciler::take_member(const Member& member, bool is_reaped) {
@@ -81,7 +90,10 @@ void member_reconciler::take_member(const Member& member, bool is_reaped) {
         work_->mark_changed(name);
     }
   }
+  serving_consul_.erase(member.name());
   if (!is_reaped) {
+    if (messages::serves_consul(member))
+      serving_consul_.insert(member.name());
     names_.add(member);
     members_.emplace(member.name(), member);
   }
@@ -132,8 +144,11 @@ std::vector<member_update> member_reconciler::next(const storage::read_transacti
     auto rows = read_leader_rows(catalog, name);
     const auto member = member_of(name, rows, now);
     std::vector<messages::Command> steps;
-    if (member && !names_.has_another(*member, rows))
-      steps = steps_for(catalog, *member, std::move(rows), self_);
+    if (member && !names_.has_another(*member, rows)) {
+      steps = steps_for(catalog, *member, rows, self_);
+      if (const auto rejection = rejection_of(*member))
+        reconcile_rejection(*member, rows, *rejection, steps);
+    }
     if (catalog.failed()) {
       todo.failing.insert(name);
       break;
@@ -166,6 +181,23 @@ std::optional<Member> member_reconciler::member_of(const std::string& name, cons
   if (heard == hearsay::failed)
     return silent_member(name);
   return std::nullopt;
+}
+
+// Empty: it is not rejected. None: the catalog stays as it is, so that an election or a server's
+// restart makes no rejected client healthy.
+std::optional<std::string> member_reconciler::rejection_of(const Member& member) const {
+  if (options_.keeps_saved_health ||
+      (member.status() != Member::ALIVE && member.status() != Member::LEAVING))
+    return std::nullopt;
+  if (!messages::is_consul_client(member))
+    return "";
+  if (serving_consul_.empty())
+    return "No live server has serve_consul set";
+  const auto verdicts = options_.consul_verdicts ? options_.consul_verdicts->load() : nullptr;
+  if (!verdicts || !verdicts->contains(member.name()))
+    return std::nullopt;
+  const auto& why = verdicts->at(member.name());
+  return why.empty() ? why : "The servers reject its connections: " + why;
 }
 
 void member_reconciler::on_outcome(const std::string& name, bool succeeded) {

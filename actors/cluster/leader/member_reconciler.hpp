@@ -8,6 +8,7 @@
 #include <cstddef>
 #include <deque>
 #include <functional>
+#include <memory>
 #include <optional>
 #include <string>
 #include <unordered_map>
@@ -17,6 +18,8 @@
 
 #include "actors/cluster/leader/heard_members.hpp"
 #include "actors/cluster/leader/node_names.hpp"
+#include "actors/runtime/latest.hpp"
+#include "messages/cluster/consul_member.hpp"
 #include "storage/lmdb/transaction.hpp"
 
 namespace troupe::actors {
@@ -29,6 +32,8 @@ struct reconcile_options {
   bool keeps_saved_health = false;  // in a drill, no other node is in the pool
   // Whether this member is a server of another cluster.
   std::function<bool(const std::string& node)> is_foreign;
+  // From the servers' reports. A round must follow a change.
+  std::shared_ptr<const latest<messages::consul_verdicts>> consul_verdicts;
 };
 
 struct member_update {
@@ -86,13 +91,15 @@ class member_reconciler {
   void take_member(const messages::Member& member, bool is_reaped);
   std::optional<messages::Member> member_of(const std::string& name, const member_rows& rows,
                                             time_point now) const;
+  std::optional<std::string> rejection_of(const messages::Member& member) const;
 
   reconcile_options options_;
   messages::Node self_;
   heard_members heard_;
   std::unordered_map<std::string, messages::Member> members_;
   node_names names_;
-  std::optional<work> work_;  // only on a leader that has caught up
+  std::unordered_set<std::string> serving_consul_;  // live servers
+  std::optional<work> work_;                        // only on a leader that has caught up
 };
 
 }  // namespace troupe::actors

@@ -1,4 +1,6 @@
 // Starts the agent's problem monitor.
+#include <caf/send.hpp>
+
 #include "actors/mesh/ca/enrollment_problems.hpp"
 #include "actors/problems/monitor_actor.hpp"
 #include "actors/runtime/outside.hpp"
@@ -34,6 +36,13 @@ auto persisted_marks(actors::io_thread& home, const std::filesystem::path& data_
   };
   repeat_disk_work(home, {std::chrono::seconds{1}, save, is_due});
   return marks;
+}
+
+auto verdict_publisher(const cluster_view& view, const actors::leader_duties_actor& duties) {
+  return [shared = view.consul_verdicts, duties](const messages::consul_verdicts& verdicts) {
+    shared->store(std::make_shared<const messages::consul_verdicts>(verdicts));
+    caf::anon_send(duties, messages::MemberEvent());
+  };
 }
 
 }  // namespace
@@ -83,7 +92,9 @@ void agent_actors::start_problem_monitor() {
        .expected_voters = static_cast<std::uint32_t>(config.bootstrap_expect),
        .has_lost_voters = [lost_voters] { return lost_voters->load(); },
        .has_mesh = config.connect.enabled,
-       .has_peering = server.peering_claim != nullptr});
+       .has_peering = server.peering_claim != nullptr,
+       .consul_callers = config.server && config.serve_consul ? view.consul_callers : nullptr,
+       .on_consul_verdicts = verdict_publisher(view, server.duties)});
   problem_monitor = caf::actor_cast<caf::actor>(monitor);
 }
 

@@ -221,6 +221,7 @@ void server_actors::start_leader_duties() {
   settings_of_it.members.is_foreign = [known = view.nodes](const std::string& node) {
     return known->is_foreign(node);
   };
+  settings_of_it.members.consul_verdicts = view.consul_verdicts;
   settings_of_it.members.hearing.silence_is_absence = config.reconnect_timeout;
   // Servers that start from a snapshot may meet each other long before its agents find them.
   if (auto& hearing = settings_of_it.members.hearing; !config.snapshot_digest.empty())

@@ -106,6 +106,65 @@ TEST(member_reconciler, nothing_is_proposed_before_the_first_round_or_after_a_st
   EXPECT_EQ(one.health(), (health_by_node{{"a", "critical"}}));
 }
 
+void hear_tags(leader& one, const std::string& name,
+               const std::map<std::string, std::string>& tags) {
+  m::MemberEvent event;
+  event.set_kind(m::MemberEvent::JOINED);
+  auto& member = *event.add_members();
+  member.set_name(name);
+  member.set_addr("10.0.0.1");
+  member.set_status(m::Member::ALIVE);
+  member.mutable_tags()->insert(tags.begin(), tags.end());
+  one.core.take(event, one.now);
+}
+
+bool is_marked_rejected(const leader& one) {
+  m::HealthChecks checks;
+  storage::read_checks_with_id(one.stored.read(), std::string(m::rejection_check_id), checks);
+  return !checks.checks().empty();
+}
+
+TEST(member_reconciler, a_consul_client_is_not_healthy_after_any_step_until_it_is_served) {
+  const auto verdicts = std::make_shared<latest<m::consul_verdicts>>();
+  reconcile_options options;
+  options.consul_verdicts = verdicts;
+  leader one;
+  one.core = {options, leader_node(), one.now};
+  one.run_round();
+  hear_tags(one, "a", {{"role", "node"}, {"build", "1.14.11:abc"}});
+  const auto updates = one.next();
+  ASSERT_EQ(updates.size(), 1U);
+  ASSERT_EQ(updates[0].steps.size(), 1U);
+  one.commit(updates[0]);
+  EXPECT_EQ(one.health(), (health_by_node{{"a", "passing"}}));
+  EXPECT_TRUE(is_marked_rejected(one));
+
+  hear_tags(one, "s", {{"role", "consul"}, {m::serves_consul_tag, "1"}});
+  one.run_round();
+  EXPECT_TRUE(is_marked_rejected(one));
+  for (const std::string why : {"", "revoked", ""}) {
+    verdicts->store(std::make_shared<m::consul_verdicts>(m::consul_verdicts{{"a", why}}));
+    one.run_round();
+    EXPECT_EQ(is_marked_rejected(one), !why.empty());
+  }
+  hear_tags(one, "s", {{"role", "consul"}});
+  one.settle();
+  EXPECT_TRUE(is_marked_rejected(one));
+  hear_tags(one, "a", {{"role", "node"}, {"build", "1.22.7:"}});
+  one.settle();
+  EXPECT_FALSE(is_marked_rejected(one));
+}
+
+TEST(member_reconciler, a_drill_marks_no_consul_client) {
+  reconcile_options options;
+  options.keeps_saved_health = true;
+  leader one;
+  one.core = {options, leader_node(), one.now};
+  hear_tags(one, "a", {{"role", "node"}, {"build", "1.14.11:abc"}});
+  one.run_round();
+  EXPECT_FALSE(is_marked_rejected(one));
+}
+
 TEST(member_reconciler, an_event_reconciles_only_its_member_and_the_round_finds_the_rest) {
   leader one;
   one.hear(m::MemberEvent::JOINED, "a");
