@@ -58,9 +58,9 @@ class Host(agent):
         shutil.copytree(self.data_dir, self.home / "data.consul")
         shutil.rmtree(self.data_dir / "raft", ignore_errors=True)
 
-    def run_from(self, snapshot):
+    def run_from(self, snapshot, *flags):
         self.keep_consul_data()
-        self.run(BINARY, f"-bootstrap-snapshot={snapshot}")
+        self.run(BINARY, f"-bootstrap-snapshot={snapshot}", *flags)
 
     def return_consul_data(self):
         self.data_dir.rename(self.home / "data.troupe")
@@ -196,10 +196,10 @@ class Datacenter:
         for host in self.servers + ([] if token else self.clients):
             eventually(lambda host=host: is_whole(host), f"five healthy nodes at {host.name}")
 
-    def switch_servers(self):
+    def switch_servers(self, *flags):
         snapshot = stop_and_save(self.servers, self.root)
         for each in self.servers:
-            each.run_from(snapshot)
+            each.run_from(snapshot, *flags)
         self.wait_until_whole(self.root)
         eventually(lambda: sum(each["Voter"] for each in self.api("GET", "operator/raft/configuration")["Servers"]) == 3, "three voters")
         print(self.first.cli(BINARY, self.root, "migrate", "verify", "-snapshot", snapshot))
@@ -284,9 +284,8 @@ def test_a_datacenter_moves_and_returns_while_its_mesh_serves(hosts, mesh, tmp_p
     try:
         traffic.begin("servers")
         began = time.monotonic()
-        snapshot = dc.switch_servers()
+        snapshot = dc.switch_servers("-serve-consul")  # or the clients' instances would leave discovery
         print(f"servers switched in {time.monotonic() - began:.0f} s")
-        eventually(lambda: any("rejected a connection from a Consul agent" in each.log_text() for each in dc.servers), "the log line")
         switch_clients(BINARY, Host.keep_consul_data)
         assert_working()
         assert dc.api("GET", f"session/info/{probed}"), "the switch made a passing check critical"
