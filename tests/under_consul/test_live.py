@@ -3,6 +3,7 @@
 import concurrent.futures
 import contextlib
 import resource
+import signal
 import subprocess
 import threading
 import uuid
@@ -13,7 +14,7 @@ from support import dns
 from support.access import ROOT, ask
 from support.agent import BINARY
 from support.certificates import authority
-from under_consul.cluster import CONSUL, REFUSAL, eventually
+from under_consul.cluster import CONSUL, REFUSAL, TIMEOUT, eventually
 
 pytestmark = [pytest.mark.consul, pytest.mark.safety]
 
@@ -156,7 +157,7 @@ def test_writers_a_lock_and_a_watch_outlast_leader_changes(clusters):
     assert set(written) <= set(cluster.api("GET", "kv/written/?keys&consistent"))
 
 
-@pytest.mark.parametrize("outage", ["kill", "pause"])
+@pytest.mark.parametrize("outage", ["kill", "pause", "interrupt"])
 def test_dns_responds_during_an_outage(clusters, outage):
     cluster = clusters()
     token = cluster.token('node_prefix "" { policy = "read" } service_prefix "" { policy = "read" }')
@@ -169,9 +170,14 @@ def test_dns_responds_during_an_outage(clusters, outage):
 
     cluster.api("PUT", "catalog/register", WEB)
     assert lookup() == (["127.0.9.1"], False)
-    getattr(cluster.servers[0], outage)()
+    if outage == "interrupt":  # an orderly stop ends every blocking query early
+        cluster.servers[0].process.send_signal(signal.SIGINT)
+        cluster.servers[0].process.wait(TIMEOUT)
+    else:
+        getattr(cluster.servers[0], outage)()
     assert dns.resolve(client.ports["dns"], "other.service.consul").code == dns.SERVFAIL
     eventually(lambda: lookup() == (["127.0.9.1"], True), "a stale response")
+    assert "refetching cached results" not in client.log_text()
     cluster.servers[0].run(CONSUL).api("PUT", "catalog/register", WEB | {"Address": "127.0.9.2"})
     eventually(lambda: lookup() == (["127.0.9.2"], False), "a current response")
 

@@ -48,6 +48,34 @@ def test_a_restore_reaches_cached_results(clusters, tmp_path):
     assert "rollback" not in host.log_text()
 
 
+@pytest.mark.parametrize("path", ["kv/a?raw", "config/service-defaults/db?pretty"])
+def test_a_restore_wakes_a_watch(clusters, path):
+    cluster = clusters(acl=False, tls=False)
+    host = cluster.client().run(BINARY)
+
+    def write(protocol):
+        cluster.api("PUT", "kv/a", protocol)
+        cluster.api("PUT", "config", {"Kind": "service-defaults", "Name": "db", "Protocol": protocol})
+
+    write("grpc")
+    snapshot = cluster.api("GET", "snapshot")
+    write("http")
+    with host.watch(path, host.get(f"/v1/{path}").headers["x-consul-index"]) as waiting:
+        host.api("GET", "kv/a?consistent")  # gives the watch the time to reach the server
+        cluster.api("PUT", "snapshot", snapshot)
+        assert b"grpc" in waiting.getresponse().read()
+
+
+def test_a_low_max_query_time_is_no_restore(clusters):
+    cluster = clusters(config={"max_query_time": "200ms"}, acl=False, tls=False)
+    host = cluster.client().run(BINARY)
+    add_instance(cluster, "a")
+    index = host.get("/v1/health/service/db").headers["x-consul-index"]
+    for _ in range(10):
+        assert host.get(f"/v1/health/service/db?index={index}").headers["x-consul-index"] == index
+    assert "refetching cached results" not in host.log_text()
+
+
 def test_a_troupe_snapshot_does_not_reach_the_servers(clusters, tmp_path):
     host, file = clusters().client().run(BINARY), tmp_path / "troupe.snap"
     file.write_bytes(clusters(binary=BINARY, acl=False).api("GET", "snapshot"))

@@ -67,7 +67,7 @@ class translator : public std::enable_shared_from_this<translator> {
     connection_ = std::make_shared<connection>(home_.context(), std::move(stream));
     connection_->start({.on_received = [this](bool has_pong) { on_received(has_pong); },
                         .on_end = [this](const m::failure& why) { on_end(why); },
-                        .on_interrupted = [this] { standing_.on_restore(standing_.epoch()); }});
+                        .on_restore = [this] { standing_.on_restore(standing_.epoch()); }});
   }
 
   void close() {

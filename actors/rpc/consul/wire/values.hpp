@@ -17,6 +17,8 @@ namespace troupe::actors::consul {
 
 using messages::msgpack::value;
 
+inline constexpr std::string_view encoded_nil = "\xc0";
+
 // Converts to a value, so that object() reads like a Go literal.
 struct literal : value {
   literal(value given) : value(std::move(given)) {}
