@@ -161,9 +161,14 @@ FANOUT = [
 ]
 HOST_ROWS = {"client_us": "A typical host, client CPU per second", "server_us": "The same, server CPU", "megabytes": "The same, memory"}
 TRIAL_WATCH_ROWS = {name: f"In a trial: {title[0].lower()}{title[1:]}" for name, title in per_agent("{size}").items()}
+TRIAL_CHURN_ROWS = {
+    "server_us": "Ten of {size} instances change a second, server CPU per change and agent",
+    "latency_ms": "The same, until all agents have the last change",
+}
 TRIAL = [
     Case("trial-host", typical_host.steady_load, HOST_ROWS),
     Case("trial-watch", lambda turn: watching.fanout(turn, turn.cluster.large), TRIAL_WATCH_ROWS),
+    Case("trial-churn", watching.churn, TRIAL_CHURN_ROWS, published=False),
 ]
 STEP = "Replace an instance under watches and DNS"
 DEPLOYMENT = [

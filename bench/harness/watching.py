@@ -1,7 +1,9 @@
-"""Changes under blocking queries. The next change waits until every watcher has seen the last, so none is coalesced away."""
+"""Changes under blocking queries. The next change waits until every watcher has seen the last, so none is coalesced, except in churn()."""
 
 import base64
+import concurrent.futures
 import contextlib
+import math
 import re
 import selectors
 import socket
@@ -16,6 +18,7 @@ from .data import Service, count_instances, new_version, value_of
 from .measuring import CpuMeter, Figures, Round, cpu_us, settle
 
 LOOKUPS = 2  # of each service, at each agent, after each write of a deployment
+CHURN_RATE, CHURN_ROUNDS = 10, 40  # changes a second; their duration in lengths of a round
 
 
 def receive_change(selector: selectors.BaseSelector, count: int, marker: bytes) -> None:
@@ -110,6 +113,31 @@ def fanout(turn: Round, service: Service) -> Figures:
         time.sleep(took)
         totals["server_us"] = max(0, used - (cpu_us([server]) - before))
     return {name: total / deliveries for name, total in totals.items()}
+
+
+def churn(turn: Round) -> Figures:
+    """Changes at a fixed rate, which watchers may coalesce. The CPU for as many writes to an unwatched service is subtracted."""
+    server, clients, service = turn.target, turn.cluster.clients, turn.cluster.large
+    changes, last = math.ceil(CHURN_RATE * CHURN_ROUNDS * turn.seconds), new_version()
+    with contextlib.ExitStack() as stack, server.connect() as writer, concurrent.futures.ThreadPoolExecutor(len(clients)) as pool:
+
+        def write(to: Service, final: str) -> None:
+            began = time.monotonic()
+            for n in range(1, changes + 1):
+                time.sleep(max(0, began + n / CHURN_RATE - time.monotonic()))
+                writer.request(REGISTER, to.instance(to.pick(), final if n == changes else new_version()))
+
+        watches = [HealthWatches([each], service, stack) for each in clients]
+        meter = CpuMeter([server])
+        write(Service("unwatched", 10), last)
+        unwatched = meter.stop()
+        waiting, meter = [pool.submit(each.expect, service.size, last) for each in watches], CpuMeter([server])
+        write(service, last)
+        written = time.monotonic()
+        for each in waiting:
+            each.result()
+        delay = time.monotonic() - written
+        return {"server_us": max(0, meter.stop() - unwatched) / changes / len(clients), "latency_ms": delay * 1e3}
 
 
 def look_up(resolver: socket.socket, agents: list[Agent], services: list[Service]) -> None:

@@ -39,7 +39,7 @@ def bench(*arguments, status=0):
         ("all_day", "secure", 9),
         ("one_at_a_time", "plain,secure-client", 18),
         ("beside", "large", 2),
-        ("trial-host", "secure", 3),
+        ("trial-host,trial-churn", "secure", 5),
         ("failover,silent-failover,elections", "production-timing", 3),
         ("checked-put", "hashing", 2),
     ],
