@@ -1,5 +1,6 @@
 """Under Consul's servers, a troupe client responds as a Consul client does, or differences.toml says why not."""
 
+import collections
 import contextlib
 import pathlib
 import time
@@ -97,6 +98,8 @@ def observe_cell(client, case, token, variables):
 
 def observe_case(client, case, variables):
     is_prepared = False
+    if not case.in_consul:  # a preparation that is refused leaves its variables unset
+        variables = collections.defaultdict(lambda: "1", variables)
     for token in TOKENS:
         if case.prepare and not is_prepared:
             with contextlib.suppress(() if case.in_consul else AssertionError):  # that may be refused too
