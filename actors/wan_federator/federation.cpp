@@ -9,6 +9,7 @@
 #include "messages/cluster/consul_member.hpp"
 #include "messages/cluster/feature_level.hpp"
 #include "messages/cluster/server_tags.hpp"
+#include "messages/consul/versions.hpp"
 #include "messages/network/host_port.hpp"
 
 namespace troupe::actors::wan {
@@ -121,7 +122,9 @@ messages::KnownServers distant_servers(const seen_pools& seen) {
     one.set_address(member.addr());
     one.set_port(tags->port);
     one.set_runs_consul(messages::runs_consul(member));
+    one.set_consul_version(messages::tag_of(member, "build"));
   }
+  messages::consul_versions::keep_oldest_versions(known);
   return known;
 }
 

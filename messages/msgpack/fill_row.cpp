@@ -10,6 +10,7 @@
 #include <google/protobuf/struct.pb.h>
 
 #include "messages/catalog/catalog.pb.h"
+#include "messages/consul/versions.hpp"
 #include "messages/go_compat/go_duration.hpp"
 #include "messages/json/json_options.pb.h"
 #include "messages/json/utc_offset.hpp"
@@ -216,7 +217,10 @@ class row_filler {
  private:
   result<void> set_member(const std::string& key, const value& member, Message& into,
                           const field_path& parent) {
-    if (member.is == value::kind::nil || (key == "Hash" && !options.keeps_hash))
+    if (member.is == value::kind::nil)
+      return {};
+    if (!options.keeps_derived &&
+        (key == "Hash" || consul_versions::is_derived(into.GetDescriptor()->name(), key)))
       return {};
     if (is_tenancy(key) && !member.bytes.empty() && member.bytes != "default")
       outcome.is_enterprise = true;

@@ -17,7 +17,7 @@ struct fill_outcome {
 };
 
 struct fill_options {
-  bool keeps_hash = false;           // which is Consul's own
+  bool keeps_derived = false;        // what Consul computes, such as Hash
   bool skips_empty_structs = false;  // Go sends those that are not pointers even if unset
 };
 

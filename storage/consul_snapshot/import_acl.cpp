@@ -20,16 +20,6 @@ void drop_link_names(google::protobuf::RepeatedPtrField<messages::AclLink>& link
     link.clear_name();
 }
 
-// Later versions store the template's ID beside its name.
-void drop_template_ids(value& record) {
-  for (std::size_t i = 0; i < record.keys.size(); ++i) {
-    if (record.keys[i] != "TemplatedPolicies")
-      continue;
-    for (auto& policy : record.items[i].items)
-      policy.take("TemplateID");
-  }
-}
-
 }  // namespace
 
 result<void> import_token(importer& to, value record) {
@@ -39,7 +29,6 @@ result<void> import_token(importer& to, value record) {
     return {};
   }
   const bool is_legacy_management = record.take("Type").bytes == "management";
-  drop_template_ids(record);
   messages::AclToken row;
   if (const auto kept = to.fill(record, row, "ACL token", risk::access); !kept || !*kept)
     return kept ? result<void>() : kept.error();
@@ -79,9 +68,9 @@ result<void> import_policy(importer& to, value record) {
 }
 
 result<void> import_role(importer& to, value record) {
-  drop_template_ids(record);
   messages::AclRole row;
-  if (const auto kept = to.fill(record, row, "ACL role", risk::access); !kept || !*kept)
+  if (const auto kept = to.fill(std::exchange(record, {}), row, "ACL role", risk::access);
+      !kept || !*kept)
     return kept ? result<void>() : kept.error();
   if (row.id().empty() || row.name().empty())
     return missing("ID or Name");

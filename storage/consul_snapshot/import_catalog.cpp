@@ -31,8 +31,7 @@ result<void> import_node(importer& to, value record) {
   return {};
 }
 
-result<void> import_service(importer& to, const std::string& node, value service) {
-  service.take("LocallyRegisteredAsSidecar");  // the agent's own note
+result<void> import_service(importer& to, const std::string& node, const value& service) {
   messages::NodeService row;
   if (const auto kept = to.fill(service, row, "service"); !kept || !*kept)
     return kept ? result<void>() : kept.error();
@@ -78,7 +77,7 @@ result<void> import_registration(importer& to, value record) {
   }
   if (record["Node"].bytes.empty())
     return missing("Node");
-  auto service = record.take("Service");
+  const auto service = record.take("Service");
   const auto check = record.take("Check");
   if (service.is_zero() && check.is_zero())
     return import_node(to, std::move(record));
@@ -90,7 +89,7 @@ result<void> import_registration(importer& to, value record) {
   if (service["ID"].bytes == "consul" && !record["Datacenter"].bytes.empty())
     ++to.datacenters[messages::folded(record["Datacenter"].bytes)].first;
   return service.is_zero() ? import_check(to, node->node(), check)
-                           : import_service(to, node->node(), std::move(service));
+                           : import_service(to, node->node(), service);
 }
 
 result<void> import_coordinates(importer& to, value record) {

@@ -5,6 +5,7 @@
 
 #include "messages/config_entry/definition.hpp"
 #include "messages/config_entry/entry_rules.hpp"
+#include "messages/consul/versions.hpp"
 #include "messages/go_compat/go_quote.hpp"
 #include "storage/cluster/tables.hpp"
 #include "storage/config_entry/commands.hpp"
@@ -96,12 +97,8 @@ result<void> import_config_entry(importer& to, value record) {
   if (!unwrapped)
     return unwrapped.error();
   auto& [name, fields] = *unwrapped;
-  // Both are derived from other entries.
-  fields.take("Status");
-  if (name == "bound-api-gateway")
+  if (messages::consul_versions::is_derived("ConfigEntry", "Kind=" + name))
     return {};
-  if (name == "proxy-defaults")
-    fields.take("Protocol");  // later versions copy it from Config
   const auto* kind = config_entries::find_kind(name);
   if (kind == nullptr) {
     to.blockers.add("config entry of the unsupported kind " + messages::go_quote(name) +

@@ -5,6 +5,8 @@
 
 #include <fmt/core.h>
 
+#include "messages/consul/versions.hpp"
+
 namespace troupe::storage::consul {
 
 namespace {
@@ -12,6 +14,7 @@ namespace {
 enum class treatment : std::uint8_t {
   imported,
   unneeded,  // derived from other records, or Consul's own bookkeeping
+  notice,    // of a later version, and not part of Consul's v1 API
   warning,
   blocker,
 };
@@ -56,6 +59,7 @@ constexpr record_type record_types[] = {
     {35, "Peering", treatment::warning, nullptr, loss_kind::peering},
     {38, "PeeringTrustBundle", treatment::warning},
     {40, "PeeringSecret", treatment::warning},
+    {42, "Resource", treatment::notice},
 };
 
 const record_type* find_type(std::uint8_t number) {
@@ -77,6 +81,13 @@ messages::result<void> import_record(importer& to, std::uint8_t type, decoder& f
   } else if (known->how == treatment::imported) {
     auto record = from.next();
     return record ? known->import(to, *std::move(record)) : record.error();
+  } else if (known->how == treatment::notice) {
+    const auto since =
+        messages::consul_versions::since("Snapshot", std::string("Record=") + known->name);
+    to.warnings.add(fmt::format("record type {} ({}), which Consul {} and later keep for "
+                                "experimental features: left out",
+                                known->name, type, since.text()),
+                    loss_kind::none);
   } else if (known->how == treatment::warning) {
     to.warnings.add(fmt::format("unsupported record type {} ({}): left out", known->name, type),
                     known->loss);

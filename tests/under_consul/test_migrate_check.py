@@ -1,6 +1,8 @@
 """`migrate check` on a client's host, while Consul's agent runs there."""
 
+import http.server
 import json
+import threading
 import uuid
 
 import pytest
@@ -28,10 +30,10 @@ def started(dc, name):
     return host
 
 
-def check(host, token, **changes):
+def check(host, token, *flags, **changes):
     file = host.home / "checked.json"
     file.write_text(json.dumps(merged(host.config, changes)))
-    done = host.cli(BINARY, "migrate", "check", "-format=json", "-config-file", file, token=token)
+    done = host.cli(BINARY, "migrate", "check", "-format=json", "-config-file", file, *flags, token=token)
     assert done.stdout, done.stderr
     report = json.loads(done.stdout)
     assert done.returncode == (0 if report["Ready"] else 2)
@@ -146,3 +148,39 @@ def test_a_gateway_that_carries_the_federation_blocks_its_host(dc):
     host = started(dc, "gateway")
     host.api("PUT", "agent/service/register", {"Name": "gw", "Kind": "mesh-gateway", "Port": 1, "Meta": {"consul-wan-federation": "1"}})
     assert topics(check(host, dc.root))["federation"] == {"service gw"}
+
+
+def test_large_services_and_losses_of_the_way_back_are_warned_of(clusters):
+    dc = clusters(tls=False)
+    for first in range(0, 200, 50):
+        instances = [{"ID": f"big{n}", "Service": "big"} for n in range(first, first + 50)]
+        dc.api("PUT", "txn", [{"Service": {"Verb": "set", "Node": "s1", "Service": each}} for each in instances])
+    dc.api("PUT", "acl/policy", {"Name": "odd", "Rules": 'key "a" { policy = "Deny" }'})
+    done = dc.servers[0].cli(BINARY, "migrate", "check")
+    assert "Oldest Consul server: 1.14.11 (supported: 1.14 to 1.22)" in done.stdout
+    assert "[warning] large-services" in done.stdout and '"big (200 instances)"' in done.stdout
+    assert "[warning] way-back: On a move back to Consul 1.14.11" in done.stdout and '"policy odd"' in done.stdout
+
+
+@pytest.mark.parametrize("version, blockers", [("1.13.9", {"version"}), ("1.21.5", set())])
+def test_a_host_is_judged_by_the_version_of_its_servers(dc, version, blockers):
+    """The agent's API is relayed, with another version in the members' tags."""
+    host = started(dc, "under-" + version.replace(".", "-"))
+
+    class Relay(http.server.BaseHTTPRequestHandler):
+        def do_GET(self):
+            body = self.rfile.read(int(self.headers.get("Content-Length", 0)))
+            response = ask(host, self.command, self.path, self.headers["X-Consul-Token"], body or None)
+            self.send_response(response.status)
+            self.end_headers()
+            self.wfile.write(response.body.replace(b'"1.14.11:', f'"{version}:'.encode()))
+
+        do_POST = do_GET
+
+    host.config["services"] = [{"name": "zoned", "token": dc.root, "locality": {"region": "r"}}] if not blockers else []
+    with http.server.ThreadingHTTPServer(("127.0.0.1", 0), Relay) as relay:
+        threading.Thread(target=relay.serve_forever, daemon=True).start()
+        report = check(host, dc.reader, f"-http-addr=127.0.0.1:{relay.server_port}")
+        relay.shutdown()
+    assert set(topics(report)) == blockers and report["Ready"] == (not blockers)
+    assert "the oldest supported version is 1.14" in str(report)

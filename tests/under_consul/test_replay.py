@@ -45,7 +45,7 @@ def client_of(folder, handle, tags):
     with contextlib.closing(Cluster(folder)) as cluster, announced(cluster, cluster.server_port, handle, tags) as server:
         client = cluster.client(config=CLIENT | {"retry_join": [server.member.at]}).run(BINARY, wait=False)
         eventually(client.has_leader, "a leader")
-        client.calls = server.calls
+        client.calls, client.member = server.calls, server.member
         yield client
 
 
@@ -232,7 +232,10 @@ def test_a_registration_that_the_servers_cannot_store_is_refused(client):
     located = {"Locality": {"Region": "west"}}
     for fields in (located, {"Connect": {"SidecarService": located}}):
         response = ask(client, "PUT", "/v1/agent/service/register", ROOT, {"Name": "web", "Port": 80} | fields)
-        assert (response.status, response.text) == (501, "cannot use the field Locality: the servers run Consul")
+        assert (response.status, response.text) == (
+            501,
+            "cannot use the field Locality: the servers run Consul 1.14.11, and it needs 1.17 or later",
+        )
     assert client.api("GET", "agent/services") == {}
 
 

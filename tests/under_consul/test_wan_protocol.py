@@ -16,7 +16,9 @@ from under_consul.stand_in import StandIn, pack
 
 pytestmark = pytest.mark.safety
 MANAGEMENT = {"ID": "00000000-0000-0000-0000-000000000001", "Name": "global-management"}
-ALL = 'acl = "write" operator = "write" ' + " ".join(f'{each}_prefix "" {{ policy = "write" }}' for each in ("key", "node", "service"))
+ALL = 'acl = "write" mesh = "read" operator = "write" ' + " ".join(
+    f'{each}_prefix "" {{ policy = "write" }}' for each in ("key", "node", "service")
+)
 
 
 class Primary:
@@ -40,10 +42,12 @@ class Primary:
         if call.arguments.get("MinQueryIndex", 0) >= self.index:
             return
         policies = {"Policies": [MANAGEMENT | {"Rules": ALL}]}
-        pairs = [part for each in self.entries for part in (each["Kind"], each)]
+        pairs = [part for each in self.entries if each["Kind"] in call.arguments.get("Kinds", []) for part in (each["Kind"], each)]
         bodies = {
             "Status.RaftStats": {"LastContact": "0", "LastTerm": 2, "LastIndex": 100},
             "ACL.TokenList": meta | {"Tokens": self.tokens},
+            "ACL.TokenRead": meta | {"Token": None},
+            "ACL.RoleList": meta | {"Roles": None},
             "ACL.PolicyList": meta | policies,
             "ACL.PolicyBatchRead": meta | policies,
             "ConfigEntry.ListAll": pack(len(pairs) // 2, *pairs, meta | {"ResultsFilteredByACLs": self.hides_entries}),
@@ -106,3 +110,11 @@ def test_replication_takes_nothing_hidden_for_deleted(server):
     assert statuses() == [404, 403, 200]
     primary.change(tokens=first, hides_entries=False)
     eventually(lambda: statuses() == [403, 403, 404], "the removals")
+
+
+def test_a_secondary_replicates_what_a_later_primary_has(server):
+    route = {"Kind": "tcp-route", "Name": "db", "Hash": 7, "Status": {"Conditions": [{"Type": "Theirs"}]}}
+    templated = {"TemplatedPolicies": [{"TemplateID": fixed_id("dns"), "TemplateName": "builtin/dns"}]}
+    server.primary.change(entries=[route], tokens=[*server.primary.tokens, Primary.token(fixed_id("later"), **templated)])
+    eventually(lambda: ask(server, "GET", "/v1/config/tcp-route/db", fixed_id("later")).status == 200, "the route and the token")
+    assert "Theirs" not in str(server.api("GET", "config/tcp-route/db"))

@@ -6,6 +6,7 @@
 #include "messages/cluster/consul_member.hpp"
 #include "messages/cluster/feature_level.hpp"
 #include "messages/cluster/server_tags.hpp"
+#include "messages/consul/versions.hpp"
 #include "messages/network/host_port.hpp"
 
 namespace troupe::actors::servers {
@@ -42,6 +43,7 @@ std::optional<server_member> read_server(const messages::Member& member,
   server.gossip_port = static_cast<std::uint16_t>(member.port());
   server.non_voter = tag_of(member, "read_replica") == "1" || tag_of(member, "nonvoter") == "1";
   server.runs_consul = messages::runs_consul(member);
+  server.build = tag_of(member, "build");
   return server;
 }
 
@@ -133,7 +135,9 @@ messages::KnownServers server_list::known(const std::string& source) const {
     one.set_address(server.address);
     one.set_port(server.port);
     one.set_runs_consul(server.runs_consul);
+    one.set_consul_version(server.build);
   }
+  messages::consul_versions::keep_oldest_versions(all);
   return all;
 }
 

@@ -36,6 +36,7 @@ struct server_member {
   bool dev = false;            // started with -dev, since 0.14.0
   std::uint16_t gossip_port = 0;
   bool has_expired = false;  // reaped after reconnect_timeout, without a leave
+  std::string build = {};    // the tag, which starts with a version of Consul
 
   messages::RaftServer as_raft_server() const;
 };

@@ -101,6 +101,7 @@ class translator : public std::enable_shared_from_this<translator> {
   }
 
   link::link_channel::needs handlers;
+  versions::release version = versions::oldest;
 
  private:
   using request_pointer = std::shared_ptr<open_request>;
@@ -166,7 +167,7 @@ class translator : public std::enable_shared_from_this<translator> {
             alive->respond(ticket, piece ? call_result(piece->SerializeAsString()) : piece.error());
           });
     const auto request = std::make_shared<open_request>(
-        home_.context(), exchange(agent_, std::move(message), *type->is.response));
+        home_.context(), exchange(agent_, std::move(message), *type->is.response, version));
     request->ticket = sent.ticket();
     if (request->arrived < reads_first_until_)
       request->calls.read_first();
@@ -212,6 +213,8 @@ class translator : public std::enable_shared_from_this<translator> {
     request->is_busy = false;
     if (!requests_.contains(request->ticket))
       return;
+    if (static log_limit limit; !step.warning.empty() && limit.may_tell())
+      log::warn("rpc: {}", step.warning);
     if (step.outcome)
       return respond(request->ticket, *std::move(step.outcome));
     const auto wait = arm_timer(request);
@@ -340,16 +343,22 @@ class translator : public std::enable_shared_from_this<translator> {
 
 class consul_channel final : public link::link_channel {
  public:
-  explicit consul_channel(std::shared_ptr<translator> state) : state_(std::move(state)) {}
+  // The link keeps `server` current, and outlives its channel.
+  consul_channel(std::shared_ptr<translator> state, const m::KnownServer& server)
+      : state_(std::move(state)), server_(server) {}
   ~consul_channel() override { state_->close(); }
   consul_channel(const consul_channel&) = delete;
   consul_channel& operator=(const consul_channel&) = delete;
 
   void set_handlers(needs what) override { state_->handlers = std::move(what); }
-  void send(m::LinkFrame& frame) override { state_->on_frame(frame); }
+  void send(m::LinkFrame& frame) override {
+    state_->version = servers_version(server_.consul_version());
+    state_->on_frame(frame);
+  }
 
  private:
   std::shared_ptr<translator> state_;
+  const m::KnownServer& server_;
 };
 
 class consul_protocol final : public link::foreign_protocol {
@@ -381,7 +390,7 @@ class consul_protocol final : public link::foreign_protocol {
     auto state = std::make_shared<translator>(
         home, std::move(agent), transfer_server{needs.plan(), uses_tls_}, needs.has_troupe_server);
     state->start(std::move(stream));
-    return std::make_unique<consul_channel>(std::move(state));
+    return std::make_unique<consul_channel>(std::move(state), needs.server);
   }
 
   std::unique_ptr<link::link_channel> accept(

@@ -57,6 +57,26 @@ m::result<value> parse_value(std::string_view bytes) {
 
 }  // namespace
 
+reply reply::operator[](std::string_view key) const {
+  if (with_->is_ok() && std::ranges::find(value_->keys, key) == value_->keys.end())
+    with_->fail(unreadable({.detail = "it lacks " + std::string(key)}));
+  return optional(key);
+}
+
+const value& reply::with_members(std::initializer_list<std::string_view> keys) const {
+  for (const auto key : keys)
+    (*this)[key];
+  return *value_;
+}
+
+std::vector<reply> reply::items() const {
+  std::vector<reply> all;
+  all.reserve(value_->items.size());
+  for (const auto& item : value_->items)
+    all.emplace_back(*with_, item);
+  return all;
+}
+
 m::QueryMeta query_meta(const std::function<std::uint64_t(std::string_view)>& number) {
   m::QueryMeta meta;
   meta.set_index(number("Index"));
@@ -67,10 +87,11 @@ m::QueryMeta query_meta(const std::function<std::uint64_t(std::string_view)>& nu
 }
 
 exchange::exchange(const local_agent& agent, std::unique_ptr<Message> request,
-                   const Message& response)
+                   const Message& response, versions::release servers)
     : agent_(agent),
       request_(std::move(request)),
       empty_response_(response),
+      servers_(servers),
       context_(&part_of<m::RequestContext>(*request_, "context")),
       options_(&part_of<m::ReadOptions>(*request_, "options")),
       consistency_(options_->consistency()),
@@ -87,19 +108,19 @@ const std::string& exchange::token() const {
 
 // -- calls ------------------------------------------------------------------------------
 
-const value& exchange::query(std::string_view method, value arguments) {
+reply exchange::query(std::string_view method, value arguments) {
   return body_of(find_response(call_kind::query, method, std::move(arguments)));
 }
 
-const value& exchange::watch(std::string_view method, value arguments) {
+reply exchange::watch(std::string_view method, value arguments) {
   return body_of(find_response(call_kind::watch, method, std::move(arguments)));
 }
 
-const value& exchange::read(std::string_view method, value arguments) {
+reply exchange::read(std::string_view method, value arguments) {
   return body_of(find_response(call_kind::read, method, std::move(arguments)));
 }
 
-const value& exchange::write(std::string_view method, value arguments) {
+reply exchange::write(std::string_view method, value arguments) {
   return body_of(find_response(call_kind::write, method, std::move(arguments)));
 }
 
@@ -118,11 +139,11 @@ void exchange::query_into(std::string_view method, value arguments, Message& int
   for (const auto& [field, path] : parse_field_names(*into.GetDescriptor(), results)) {
     const auto dot = path.find('.');
     auto member = member_of(*found, path.substr(0, dot));
+    if (dot != std::string::npos && member != encoded_nil)
+      member = find_member(member, path.substr(dot + 1));
     // Go sends nil for an empty list, so this is not the expected struct.
     if (member.empty())
       return fail(unreadable({.detail = "it lacks " + path}));
-    if (dot != std::string::npos)
-      member = find_member(member, path.substr(dot + 1));
     const auto head = m::read_msgpack_token(member);
     const bool has_rows = field->is_repeated() && field->message_type() != nullptr && head &&
                           head->what == m::msgpack_token::kind::array;
@@ -202,27 +223,27 @@ void exchange::send(slot& one, std::uint64_t min_index) {
   calls_.push_back(one.sent);
 }
 
-const value& exchange::body_of(slot* from) {
+reply exchange::body_of(slot* from) {
   static const value nil;
   if (from == nullptr)
-    return nil;
+    return {*this, nil};
   if (!from->decoded) {
     auto body = parse_value(**from->response);
     if (body && body->is == value::kind::bytes && from->sent.method.starts_with("ConfigEntry."))
       body = parse_values(body->bytes);
     if (!body) {
       fail(unreadable(body.error()));
-      return nil;
+      return {*this, nil};
     }
     from->decoded = *std::move(body);
   }
-  return *from->decoded;
+  return {*this, *from->decoded};
 }
 
 // -- values and failures ------------------------------------------------------------------
 
 value exchange::encode(const Message& from) {
-  auto made = consul_requests().encode(from);
+  auto made = consul_requests().encode(from, {}, servers_);
   if (made)
     return *std::move(made);
   fail(made.error());
@@ -239,7 +260,7 @@ void exchange::decode_strictly(const value& from, Message& into) {
 
 void exchange::fill(const value& from, Message& into, bool is_strict) {
   const auto filled =
-      fill_row(from, into, {.keeps_hash = !is_strict, .skips_empty_structs = !is_strict});
+      fill_row(from, into, {.keeps_derived = !is_strict, .skips_empty_structs = !is_strict});
   if (!filled)
     fail(unreadable(filled.error()));
   else if (is_strict && filled->is_enterprise)
@@ -252,6 +273,11 @@ void exchange::fill(const value& from, Message& into, bool is_strict) {
 void exchange::fail(m::failure why) {
   if (is_ok())
     failure_ = std::move(why);
+}
+
+void exchange::require(versions::release needed, std::string_view what) {
+  if (needed > servers_)
+    fail(unsupported(what, needed, servers_));
 }
 
 std::optional<m::failure> exchange::recover(m::errc code) {
@@ -273,7 +299,11 @@ void exchange::translate(const Message& request, Message& response) {
       if (field->name() != "context" && field->name() != "options" && has_content(request, *field))
         return fail(unsupported("the option " + field->name()));
     } else if (!listed->second.empty()) {
-      auto member = consul_requests().encode(request, *field);
+      const auto needed = versions::find(request.GetDescriptor()->name(), field->json_name());
+      if (needed > servers_ && !has_content(request, *field))
+        continue;
+      require(needed.value_or(versions::oldest), "the field " + field->json_name());
+      auto member = consul_requests().encode(request, *field, {}, servers_);
       if (!member)
         return fail(member.error());
       set(arguments_, listed->second, *std::move(member));
@@ -313,6 +343,12 @@ m::QueryMeta exchange::combined_meta() {
     all.set_last_contact_ms(std::max(all.last_contact_ms(), meta.last_contact_ms()));
     all.set_filtered(all.filtered() || meta.filtered());
   }
+  if (watches_one_table_ && !used_.empty()) {
+    const auto index_of = [](slot* one) { return meta_of(*one).index(); };
+    const auto [lowest, highest] = std::ranges::minmax(used_, {}, index_of);
+    // A result with a warning differs from one without, also if the table has not changed.
+    all.set_index(index_of(lowest) + index_of(highest) + (warning_.empty() ? 0 : 1));
+  }
   all.set_index(std::max<std::uint64_t>(all.index(), 1));
   all.set_consistency(consistency_);
   all.set_cluster_id(consul_cluster_id);
@@ -333,6 +369,7 @@ bool exchange::keeps_waiting(std::uint64_t index) {
 exchange::step exchange::run() {
   used_.clear();
   failure_.reset();
+  warning_.clear();
   writes_ = 0;
   is_waiting_ = false;
   const std::unique_ptr<Message> response(empty_response_.New());
@@ -354,7 +391,7 @@ exchange::step exchange::run() {
     return {std::exchange(calls_, {}), {}};
   if (const auto* field = response->GetDescriptor()->FindFieldByName("meta"))
     response->GetReflection()->MutableMessage(response.get(), field)->MergeFrom(meta);
-  return {{}, response->SerializeAsString()};
+  return {{}, response->SerializeAsString(), warning_};
 }
 
 void exchange::on_response(const std::string& key, std::shared_ptr<const call_result> response) {

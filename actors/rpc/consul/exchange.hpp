@@ -14,6 +14,7 @@
 #include <string_view>
 #include <vector>
 
+#include "actors/rpc/consul/reply.hpp"
 #include "actors/rpc/consul/request_table.hpp"
 #include "actors/rpc/consul/wire/rpc_session.hpp"
 #include "messages/common.pb.h"
@@ -37,8 +38,10 @@ m::QueryMeta query_meta(const std::function<std::uint64_t(std::string_view)>& nu
 
 class exchange {
  public:
-  // `agent` outlives it. `response` is an empty one of the right type.
-  exchange(const local_agent& agent, std::unique_ptr<Message> request, const Message& response);
+  // `agent` outlives it. `response` is an empty one of the right type. `servers` is the version of
+  // the oldest.
+  exchange(const local_agent& agent, std::unique_ptr<Message> request, const Message& response,
+           versions::release servers = versions::tested);
 
   // -- for rows -------------------------------------------------------------------------
 
@@ -53,20 +56,22 @@ class exchange {
   // values in which config entries travel is returned as an array.
   //
   // The request's one blocking query, with its filter and other read options.
-  const value& query(std::string_view method, value arguments);
+  reply query(std::string_view method, value arguments);
   // Decodes one row at a time. `results` names members: "entries=Entries node=NodeServices.Node".
   void query_into(std::string_view method, value arguments, Message& into,
                   std::string_view results);
   // In place of query(), one of several reads that a blocking request waits for together. The
   // response has the sum of their indexes, since the largest could hide a change.
-  const value& watch(std::string_view method, value arguments);
-  const value& read(std::string_view method, value arguments);
+  reply watch(std::string_view method, value arguments);
+  reply read(std::string_view method, value arguments);
   // Sent once, however often the row runs.
-  const value& write(std::string_view method, value arguments);
+  reply write(std::string_view method, value arguments);
   // The reads in `part` do not depend on each other.
   void concurrently(const std::function<void()>& part);
   // For a result that can change while its index stays.
   void limit_wait(std::chrono::milliseconds most) { wait_max_ = most; }
+  // For watches of one table, whose number varies: a sum of fewer indexes could repeat an old one.
+  void watches_one_table() { watches_one_table_ = true; }
 
   value encode(const Message& from);
   void decode(const value& from, Message& into);
@@ -75,6 +80,10 @@ class exchange {
 
   bool is_ok() const { return !is_waiting_ && !failure_; }
   void fail(m::failure why);
+  // Fails if the servers are older than `needed`.
+  void require(versions::release needed, std::string_view what);
+  // For the log, if the request succeeds.
+  void warn(std::string text) { warning_ = std::move(text); }
   // Withdraws the failure if it has this code.
   std::optional<m::failure> recover(m::errc code);
 
@@ -89,6 +98,7 @@ class exchange {
   struct step {
     std::vector<call> calls;
     std::optional<m::result<std::string>> outcome;  // the serialized response
+    std::string warning = {};
   };
 
   step run();
@@ -114,7 +124,7 @@ class exchange {
   void translate(const Message& request, Message& response);
   void add_options(call_kind kind, value& arguments);
   slot* find_response(call_kind kind, std::string_view method, value arguments);
-  const value& body_of(slot* from);
+  reply body_of(slot* from);
   void send(slot& one, std::uint64_t min_index);
   void fill(const value& from, Message& into, bool is_strict);
   static std::string_view member_of(slot& one, std::string_view key);
@@ -125,6 +135,7 @@ class exchange {
   const local_agent& agent_;
   std::unique_ptr<Message> request_;
   const Message& empty_response_;
+  versions::release servers_;
   const m::RequestContext* context_;
   const m::ReadOptions* options_;
   m::Consistency consistency_;
@@ -133,12 +144,14 @@ class exchange {
   std::map<std::string, slot> slots_;
   bool has_written_ = false;
   bool reads_first_ = false;
+  bool watches_one_table_ = false;
 
   // Of the current run.
   value arguments_;
   std::vector<slot*> used_;
   std::vector<call> calls_;
   std::optional<m::failure> failure_;
+  std::string warning_;
   int writes_ = 0;
   bool is_waiting_ = false;
   bool is_concurrent_ = false;

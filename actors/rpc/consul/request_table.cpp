@@ -39,6 +39,18 @@ messages::failure unsupported(std::string_view what) {
           messages::error_reason::servers_not_upgraded};
 }
 
+messages::failure unsupported(std::string_view what, versions::release needed,
+                              versions::release running) {
+  auto why = unsupported(what);
+  if (needed != versions::never)
+    why.detail += fmt::format(" {}, and it needs {} or later", running.text(), needed.text());
+  return why;
+}
+
+versions::release servers_version(std::string_view build) {
+  return std::max(versions::parse_release(build), versions::oldest);
+}
+
 void request_table::add_query(const Descriptor& type, std::string_view fields,
                               std::string_view method, std::string_view results) {
   rows_[&type] = {parse_field_names(type, fields),
@@ -54,16 +66,6 @@ void request_table::refuse(std::string_view feature, std::string_view types) {
     messages::ensure(type != nullptr);
     refused_[type] = feature;
   }
-}
-
-void request_table::add_fields(const Descriptor& type, std::string_view json_names) {
-  auto names = words_in(json_names);
-  for (int i = 0; i < type.field_count(); ++i) {
-    const auto& name = type.field(i)->json_name();
-    if (std::erase(names, name) > 0 || name == "CreateIndex" || name == "ModifyIndex")
-      known_fields_.insert(type.field(i));
-  }
-  messages::ensure(names.empty());
 }
 
 messages::result<const request_row*> request_table::find(const Descriptor& type) const {

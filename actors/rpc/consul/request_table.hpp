@@ -10,12 +10,12 @@
 #include <string>
 #include <string_view>
 #include <unordered_map>
-#include <unordered_set>
 #include <vector>
 
 #include <google/protobuf/message.h>
 
 #include "actors/rpc/consul/wire/values.hpp"
+#include "messages/consul/versions.hpp"
 
 namespace troupe::actors::consul {
 
@@ -23,12 +23,19 @@ class exchange;
 using google::protobuf::Descriptor;
 using google::protobuf::FieldDescriptor;
 using google::protobuf::Message;
+namespace versions = messages::consul_versions;
 
 // Aborts for a field that does not exist.
 using field_names = std::vector<std::pair<const FieldDescriptor*, std::string>>;
 field_names parse_field_names(const Descriptor& type, std::string_view list);
 
 messages::failure unsupported(std::string_view what);
+// Also names the version that has it, if any.
+messages::failure unsupported(std::string_view what, versions::release needed,
+                              versions::release running);
+
+// Of a `build` tag. Servers that are older than supported, or do not say, count as the oldest.
+versions::release servers_version(std::string_view build);
 
 // In the order of KvWrite::Verb and KeyringRequest::Operation.
 inline constexpr std::array kv_verbs{"set",         "cas",  "delete", "delete-cas",
@@ -40,7 +47,8 @@ struct request_row {
   std::function<void(exchange&, const Message& request, Message& response)> translate;
 };
 
-// Decides about a set field that Consul's struct lacks. Without one, it is refused.
+// Decides about a set field that the version's struct lacks. Without one, it is refused, as is a
+// value that the version does not know.
 enum class extra_field : std::uint8_t { keep, drop };
 using extra_field_policy = std::function<extra_field(const FieldDescriptor&)>;
 
@@ -68,32 +76,27 @@ class request_table {
   // Requests and payloads without a counterpart, by name. Users read `feature` in the error.
   void refuse(std::string_view feature, std::string_view types);
 
-  // The fields of a message that Consul's struct has, by their JSON names. No other can be sent.
-  template <class Struct>
-  void has_fields(std::string_view json_names) {
-    add_fields(*Struct::descriptor(), json_names);
-  }
-
   bool lists(const Descriptor& type) const {
     return rows_.contains(&type) || refused_.contains(&type);
   }
   messages::result<const request_row*> find(const Descriptor& type) const;
 
   // The reverse of fill_row(). Internal fields are left out.
-  messages::result<value> encode(const Message& from, const extra_field_policy& extras = {}) const;
+  messages::result<value> encode(const Message& from, const extra_field_policy& extras = {},
+                                 versions::release version = versions::tested) const;
   messages::result<value> encode(const Message& from, const FieldDescriptor& field,
-                                 const extra_field_policy& extras = {}) const;
+                                 const extra_field_policy& extras = {},
+                                 versions::release version = versions::tested) const;
 
  private:
   void add_query(const Descriptor& type, std::string_view fields, std::string_view method,
                  std::string_view results);
-  void add_fields(const Descriptor& type, std::string_view json_names);
   messages::result<value> encode_item(const Message& from, const FieldDescriptor& field, int index,
-                                      const extra_field_policy& extras) const;
+                                      const extra_field_policy& extras,
+                                      versions::release version) const;
 
   std::unordered_map<const Descriptor*, request_row> rows_;
   std::unordered_map<const Descriptor*, std::string_view> refused_;
-  std::unordered_set<const FieldDescriptor*> known_fields_;
 };
 
 // Without empty messages, which say nothing.

@@ -39,26 +39,30 @@ bool has_content(const Message& from, const FieldDescriptor& field) {
          from.GetReflection()->GetMessage(from, &field).ByteSizeLong() > 0;
 }
 
-messages::result<value> request_table::encode(const Message& from,
-                                              const extra_field_policy& extras) const {
+messages::result<value> request_table::encode(const Message& from, const extra_field_policy& extras,
+                                              versions::release version) const {
   const auto& type = *from.GetDescriptor();
   std::vector<const FieldDescriptor*> fields;
   from.GetReflection()->ListFields(from, &fields);
   if (is_wrapper(type))
-    return encode(from, fields.empty() ? *type.field(0) : *fields.front(), extras);
+    return encode(from, fields.empty() ? *type.field(0) : *fields.front(), extras, version);
   auto made = object();
   for (const auto* field : fields) {
-    if (!known_fields_.contains(field)) {
+    if (const auto needed = versions::since(*field); needed > version) {
       if (field->options().GetExtension(messages::internal) || !has_content(from, *field))
         continue;
       if (!extras)
-        return unsupported("the field " + field->json_name());
+        return unsupported("the field " + field->json_name(), needed, version);
       if (extras(*field) == extra_field::drop)
         continue;
     }
-    auto member = encode(from, *field, extras);
+    auto member = encode(from, *field, extras, version);
     if (!member)
       return member;
+    if (!extras && !member->bytes.empty()) {
+      if (const auto needed = versions::since_value(*field, member->bytes); needed > version)
+        return unsupported("the " + field->json_name() + " " + member->bytes, needed, version);
+    }
     made.keys.push_back(field->json_name());
     made.items.push_back(*std::move(member));
   }
@@ -66,16 +70,18 @@ messages::result<value> request_table::encode(const Message& from,
 }
 
 messages::result<value> request_table::encode(const Message& from, const FieldDescriptor& field,
-                                              const extra_field_policy& extras) const {
+                                              const extra_field_policy& extras,
+                                              versions::release version) const {
   if (!field.is_repeated())
-    return encode_item(from, field, -1, extras);
+    return encode_item(from, field, -1, extras, version);
   value made;
   made.is = field.is_map() ? value::kind::map : value::kind::array;
   const auto& reflection = *from.GetReflection();
   for (int i = 0; i < reflection.FieldSize(from, &field); ++i) {
     const auto* pair = field.is_map() ? &reflection.GetRepeatedMessage(from, &field, i) : nullptr;
-    auto item = pair == nullptr ? encode_item(from, field, i, extras)
-                                : encode(*pair, *field.message_type()->map_value(), extras);
+    auto item = pair == nullptr
+                    ? encode_item(from, field, i, extras, version)
+                    : encode(*pair, *field.message_type()->map_value(), extras, version);
     if (!item)
       return item;
     if (pair != nullptr)
@@ -88,7 +94,8 @@ messages::result<value> request_table::encode(const Message& from, const FieldDe
 // `index` is -1 for a field that is not repeated.
 messages::result<value> request_table::encode_item(const Message& from,
                                                    const FieldDescriptor& field, int index,
-                                                   const extra_field_policy& extras) const {
+                                                   const extra_field_policy& extras,
+                                                   versions::release version) const {
   using of = google::protobuf::Reflection;
   const auto& reflection = *from.GetReflection();
   const auto get = [&](auto single, auto repeated) -> value {
@@ -99,7 +106,7 @@ messages::result<value> request_table::encode_item(const Message& from,
     case FieldDescriptor::CPPTYPE_MESSAGE:
       return encode(index < 0 ? reflection.GetMessage(from, &field)
                               : reflection.GetRepeatedMessage(from, &field, index),
-                    extras);
+                    extras, version);
     case FieldDescriptor::CPPTYPE_STRING:
       return get(&of::GetString, &of::GetRepeatedString);
     case FieldDescriptor::CPPTYPE_BOOL:

@@ -36,12 +36,18 @@ m::failure refuse_restore(const transfer_server& server, m::RestoreArchive reque
 
 }  // namespace
 
-m::result<void> check_storable(seen_state& seen, const std::string& datacenter,
-                               const Message& row) {
+m::result<void> check_storable(seen_state& seen, const link::link_directory& servers,
+                               const std::string& datacenter, const Message& row) {
   if (!follows_consul(seen, datacenter))
     return {};
-  const auto encoded = consul_requests().encode(row);
-  return encoded ? m::result<void>() : encoded.error();
+  for (const auto all = servers.all(); const auto& [id, known] : *all) {
+    if (!known.server.runs_consul() || known.server.datacenter() != datacenter)
+      continue;
+    const auto encoded =
+        consul_requests().encode(row, {}, servers_version(known.server.consul_version()));
+    return encoded ? m::result<void>() : encoded.error();
+  }
+  return {};  // anti-entropy finds out, once a server is known
 }
 
 std::optional<m::result<void>> upload_snapshot(seen_state& seen, link::peer_link_needs link,

@@ -12,9 +12,9 @@
 
 namespace troupe::actors::consul {
 
-// Fails if the agent follows Consul's servers, and they lack a field of the row.
-messages::result<void> check_storable(seen_state& seen, const std::string& datacenter,
-                                      const Message& row);
+// Fails if the agent follows Consul's servers, and the oldest of them lacks a field of the row.
+messages::result<void> check_storable(seen_state& seen, const link::link_directory& servers,
+                                      const std::string& datacenter, const Message& row);
 
 // Restores a snapshot through the first server that can be reached. Unset: the agent does not
 // follow Consul's servers. `link` has all but the server.

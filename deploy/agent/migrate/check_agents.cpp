@@ -1,6 +1,5 @@
 // `migrate check`: the running agents, and an agent's configuration files.
 #include <algorithm>
-#include <charconv>
 #include <filesystem>
 #include <utility>
 
@@ -13,7 +12,6 @@
 #include "messages/error_reason.hpp"
 #include "messages/go_compat/go_quote.hpp"
 #include "messages/text/ascii.hpp"
-#include "messages/version.hpp"
 
 namespace troupe::agent::migrate {
 
@@ -31,27 +29,18 @@ constexpr std::string_view self_example = R"({"xDS": {"SupportedProxies": {"envo
     "ConnectMeshGatewayWANFederationEnabled": true, "AutoEncryptAllowTLS": true,
     "AutoEncryptTLS": true, "AutoConfig": {"Enabled": true, "Authorizer": {"Enabled": true}}}})";
 
-// Major and minor; zero where there is no number.
-std::pair<int, int> release_of(std::string_view version) {
-  std::pair<int, int> release;
-  const auto* end = version.data() + version.size();
-  const auto* dot = std::from_chars(version.data(), end, release.first).ptr;
-  if (dot != end)
-    std::from_chars(dot + 1, end, release.second);
-  return release;
-}
-
-void check_version(const std::string& version, const std::string& node, findings& found) {
-  const auto release = release_of(version);
-  if (release < std::pair(1, 9))
+void check_version(const std::string& build, const std::string& node, findings& found) {
+  const auto version = versions::parse_release(build);
+  if (version < versions::oldest)
     found.add({severity::blocker, "version",
-               "Consul before 1.9 stores ACLs and intentions in formats that are not imported.",
-               "Upgrade Consul to 1.14 first."},
+               fmt::format("These servers run Consul {}. The oldest supported version is {}.",
+                           version.text(), versions::oldest.text()),
+               fmt::format("Upgrade Consul to {} or later first.", versions::tested.text())},
               node);
-  else if (release < std::pair(1, 14) || release > release_of(messages::consul_version))
+  else if (version.series() > versions::newest)
     found.add({severity::warning, "version",
-               fmt::format("Consul {}.{} is outside the range of 1.14 to {}.", release.first,
-                           release.second, messages::consul_version),
+               fmt::format("Consul {} is outside the range of {} to {}.", version.text(),
+                           versions::oldest.text(), versions::newest.text()),
                "Rehearse the restore on a test server, and run `troupe migrate verify`."},
               node);
 }
@@ -155,8 +144,9 @@ void check_envoy(const object& self, findings& found) {
   const auto supported =
       gateway::cli::strings_in(object_at(object_at(self, "xDS"), "SupportedProxies"), "envoy");
   const auto oldest = gateway::grpc::envoy_versions.back();
-  if (std::ranges::any_of(supported,
-                          [&](const auto& each) { return release_of(each) < release_of(oldest); }))
+  if (std::ranges::any_of(supported, [&](const auto& each) {
+        return versions::parse_release(each).series() < versions::parse_release(oldest).series();
+      }))
     found.add({severity::warning, "envoy",
                fmt::format("This Consul supports Envoy {}; troupe needs {} or later. The API does "
                            "not show which versions run.",

@@ -71,6 +71,13 @@ void check_with_consul(const std::string& binary, const exported_state& state,
                       binary + " is missing or is not Consul, so it has tried neither the export "
                                "nor the configuration.",
                       "Give -consul-binary."});
+  // It would drop the fields that it does not know, also those that restrict access.
+  if (const auto own = versions::parse_release(version->substr(version->find('v') + 1));
+      own < state.version)
+    return found.add({severity::blocker, "consul",
+                      fmt::format("{} is Consul {}, but the export is for {}.", binary, own.text(),
+                                  state.version.text()),
+                      "Give -consul-version=" + own.text() + ", or another -consul-binary."});
   if (const auto loaded = load_in_consul(binary, state); !loaded)
     found.add({severity::blocker, "consul",
                "Consul did not load the export: " + loaded.error().detail,

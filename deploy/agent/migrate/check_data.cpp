@@ -2,7 +2,10 @@
 #include <algorithm>
 
 #include <boost/json.hpp>
+#include <fmt/format.h>
 
+#include "actors/rpc/consul/refetch_limit.hpp"
+#include "deploy/agent/migrate/export/exporter.hpp"
 #include "deploy/agent/migrate/findings.hpp"
 #include "deploy/agent/migrate/saved_state.hpp"
 #include "gateway/cli/json_text.hpp"
@@ -128,13 +131,36 @@ void check_service(const messages::NodeService& service, findings& found) {
     check_mesh_message(service.proxy(), subject, found);
 }
 
-void check_record(const saved_state& state, std::set<std::string>& agents, findings& found) {
-  if (const auto service = state.row<storage::service_table>())
+struct catalog_summary {
+  std::set<std::string> agents;
+  std::map<std::string, std::size_t> instances;  // by service
+};
+
+void check_service_sizes(const catalog_summary& catalog, findings& found) {
+  constexpr std::size_t many_instances = 200;  // a delay of about a second
+  const auto text = fmt::format(
+      "Under Consul's servers, each troupe client that watches one of these services fetches all "
+      "of "
+      "its instances for a change. That costs the servers far more than a Consul client does, and "
+      "frequent changes arrive up to {} s late.",
+      rpc::refetch_limit::delay_max / std::chrono::seconds{1});
+  for (const auto& [name, count] : catalog.instances) {
+    if (count >= many_instances)
+      found.add({severity::warning, "large-services", text,
+                 "Switch the hosts that watch them last, shortly before the servers."},
+                fmt::format("{} ({} instances)", name, count));
+  }
+}
+
+void check_record(const saved_state& state, catalog_summary& catalog, findings& found) {
+  if (const auto service = state.row<storage::service_table>()) {
     check_service(*service, found);
+    ++catalog.instances[service->service()];
+  }
   if (const auto check = state.row<storage::check_table>()) {
     check_health_check(*check, found);
     if (check->check_id() == "serfHealth" && check->status() == "passing")
-      agents.insert(check->node());
+      catalog.agents.insert(check->node());
   }
   if (const auto entry = state.row<storage::config_entry_table>()) {
     namespace entries = messages::config_entries;
@@ -173,15 +199,29 @@ void check_health_check(const messages::HealthCheck& check, findings& found) {
 }
 
 messages::result<std::set<std::string>> check_stored_data(saved_state& state, findings& found) {
-  std::set<std::string> agents;
+  catalog_summary catalog;
   if (const auto& report = state.conversion())
     check_conversion(*report, found);
   while (!state.at_end()) {
-    check_record(state, agents, found);
+    check_record(state, catalog, found);
     if (const auto read = state.advance(); !read)
       return read.error();
   }
-  return agents;
+  check_service_sizes(catalog, found);
+  return std::move(catalog.agents);
+}
+
+messages::result<void> check_way_back(saved_state& state, versions::release version,
+                                      findings& found) {
+  if (auto rewound = state.rewind(); !rewound)
+    return rewound;
+  findings losses;
+  if (const auto exported = export_state(state, version, false, losses); !exported)
+    return exported.error();
+  found.add_warnings(
+      losses, {severity::warning, "way-back", "On a move back to Consul " + version.text() + ": ",
+               "Replace what depends on it, if you may have to move back."});
+  return {};
 }
 
 }  // namespace troupe::agent::migrate

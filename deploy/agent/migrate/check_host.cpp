@@ -34,7 +34,6 @@ namespace json = boost::json;
 namespace m = messages;
 namespace rpc = actors::consul;
 
-constexpr std::string_view tested_version = "1.14.11";
 constexpr const char* other_host_remedy = "Remove it, or try another host.";
 
 class host_check {
@@ -43,8 +42,9 @@ class host_check {
       : client_(client.quiet()), config_(config), found_(found), probe_(config) {}
 
   void run() {
+    const bool reaches_servers = !config_.enrollment.by_token && check_servers();
     check_features();
-    if (config_.enrollment.by_token || !check_servers())
+    if (!reaches_servers)
       return;
     if (const auto loaded = load_tokens(tokens_, config_); !loaded)
       return add_unreadable(loaded.error().detail);
@@ -90,13 +90,37 @@ class host_check {
          {std::pair(config_.enrollment.by_token, "auto_config"),
           {config_.external_checks.enabled, "external_checks"},
           {config_.exclude_unresponsive_nodes, "exclude_unresponsive_nodes"},
-          {config_.node_locality().ByteSizeLong() > 0, "locality"},
           {!config_.acl.enforce, "acl.enforce"}}) {
       if (is_set)
         found_.add({severity::blocker, "configuration", "These settings need troupe's servers.",
                     other_host_remedy},
                    name);
     }
+    if (const auto needed = versions::since("Node", "Locality");
+        needed > probe_.version && config_.node_locality().ByteSizeLong() > 0)
+      found_.add({severity::blocker, "configuration",
+                  fmt::format("This setting needs troupe's servers, or Consul {} or later.",
+                              needed.text()),
+                  other_host_remedy},
+                 "locality");
+  }
+
+  // Zero: it is unknown.
+  versions::release check_server_version(const std::string& build, const std::string& address) {
+    const auto version = versions::parse_release(build);
+    const bool is_too_old = !build.empty() && version < versions::oldest;
+    const auto level = version == versions::tested ? severity::note : severity::warning;
+    const auto* remedy =
+        is_too_old ? "Upgrade the servers first." : "Start with a host that is not critical.";
+    found_.add(
+        {is_too_old ? severity::blocker : level, "version",
+         fmt::format("These servers run {}. Only {} is tested with troupe's clients, and the "
+                     "oldest supported version is {}.",
+                     build.empty() ? "an unknown version" : "Consul " + version.text(),
+                     versions::tested.text(), versions::oldest.text()),
+         build.empty() ? "Use a token with node:read on the servers." : remedy},
+        address);
+    return version;
   }
 
   // Returns whether any can be reached. Their addresses need no token, but their versions do.
@@ -117,18 +141,9 @@ class host_check {
           cli::text_at(tags, "build");
     }
     bool reaches_any = false;
-    bool are_tested = true;
+    auto oldest = versions::never;
     for (const auto& address : peers->value) {
-      const auto version = builds[address].substr(0, builds[address].find(':'));
-      const bool is_tested = version == tested_version;
-      are_tested = are_tested && is_tested;
-      found_.add({is_tested ? severity::note : severity::warning, "version",
-                  fmt::format("These servers run {}. Only {} is tested with troupe's clients.",
-                              version.empty() ? "an unknown version" : "Consul " + version,
-                              tested_version),
-                  version.empty() ? "Use a token with node:read on the servers."
-                                  : "Start with a host that is not critical."},
-                 address);
+      oldest = std::min(oldest, check_server_version(builds[address], address));
       if (const auto connected = probe_.connect(address))
         reaches_any = true;
       else
@@ -137,10 +152,10 @@ class host_check {
                     "Check the server, the firewall, and tls.internal_rpc on both sides."},
                    address);
     }
-    // The formats of the tested version are known.
+    probe_.version = std::max(oldest, versions::oldest);
     if (config_.enrollment.wanted)
       found_.add(
-          {are_tested ? severity::warning : severity::unchecked, "auto-encrypt",
+          {oldest >= versions::oldest ? severity::warning : severity::unchecked, "auto-encrypt",
            "Not checked, because auto_encrypt provides no client certificate yet: that the servers "
            "sign one, that troupe can read their tokens and config entries, and resolvers that "
            "lead to a peer.",
@@ -266,8 +281,10 @@ class host_check {
 
   void check_registration(const m::NodeService& service, const std::string& own_token) {
     const auto subject = "service " + service.id();
-    if (const auto encoded = rpc::consul_requests().encode(service); !encoded)
+    if (const auto encoded = rpc::consul_requests().encode(service, {}, probe_.version); !encoded)
       add_failure("registrations", encoded.error(), other_host_remedy, subject);
+    else if (service.kind() == "api-gateway")
+      add_failure("registrations", rpc::unsupported("API gateways"), other_host_remedy, subject);
     if (service.meta().contains(storage::elsewhere_meta))
       found_.add({severity::warning, "failover",
                   "Failover by service meta has no effect until the servers run troupe.",

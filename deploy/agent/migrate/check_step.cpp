@@ -26,10 +26,14 @@ struct agent_programs {
   std::vector<std::string> consul;
   std::vector<std::string> troupe;
   std::vector<std::string> closed_to_consul;  // troupe servers without serve_consul_wan
+  versions::release oldest_consul = versions::never;
 
   void add(const messages::Member& member) {
     const bool is_consul = messages::runs_consul(member);
     (is_consul ? consul : troupe).push_back(member.name());
+    if (is_consul)
+      oldest_consul =
+          std::min(oldest_consul, versions::parse_release(messages::tag_of(member, "build")));
     if (!is_consul && !member.tags().contains(messages::serves_consul_tag))
       closed_to_consul.push_back(member.name());
   }
@@ -106,6 +110,10 @@ class step_check {
                     fmt::format("Servers of {}: {}", report_.datacenter, servers_.text())};
     for (const auto& [name, servers] : others_)
       found_.stage.push_back(fmt::format("Servers of {}: {}", name, servers.text()));
+    if (!servers_.consul.empty())
+      found_.stage.push_back(fmt::format("Oldest Consul server: {} (supported: {} to {})",
+                                         servers_.oldest_consul.text(), versions::oldest.text(),
+                                         versions::newest.text()));
     if (!servers_.consul.empty() && !servers_.troupe.empty())
       found_.add({severity::blocker, "servers", "This datacenter has servers of both programs.",
                   "Finish the switch on each server, or stop those that do not belong to it."});
@@ -119,9 +127,10 @@ class step_check {
     if (!state) {
       nodes = state.error();
     } else if (report_.servers_are_consul) {
-      nodes = check_stored_data(*state, found_);
+      nodes = check_forward(*state);
     } else if (options_.goes_back) {
-      const auto exported = export_state(*state, options_.accepts_loss, found_);
+      const auto exported =
+          export_state(*state, *options_.export_version(), options_.accepts_loss, found_);
       if (exported)
         check_export(*exported);
       else
@@ -136,6 +145,15 @@ class step_check {
                 "Run the check again with a management token, while the servers have a leader. "
                 "After a server has joined or left, Consul needs one more write."});
     return {};
+  }
+
+  messages::result<std::set<std::string>> check_forward(saved_state& state) {
+    auto nodes = check_stored_data(state, found_);
+    const auto version = servers_.oldest_consul;
+    if (!nodes || version < versions::oldest || version == versions::never)
+      return nodes;
+    const auto checked = check_way_back(state, version, found_);
+    return checked ? nodes : checked.error();
   }
 
   void check_export(const exported_state& state) {
@@ -373,14 +391,22 @@ class step_check {
 void step_options::add_flags(messages::go_flags& flags) {
   flags.add("config-dir", &paths, "Directory of an agent's configuration files. May be repeated.")
       .add("config-file", &paths, "Configuration file of an agent. May be repeated.")
+      .add("consul-version", &consul_version,
+           "Check the way back to this version of Consul, from 1.14 to 1.22.")
       .add("accept-loss", &accepts_loss,
            "On the way back, accept the loss of what Consul cannot hold.")
       .add("consul-binary", &consul_binary,
            "Consul's program, which tries the export and the configuration for the way back.");
 }
 
+messages::result<versions::release> step_options::export_version() const {
+  return consul_version.empty() ? versions::tested : parse_export_version(consul_version);
+}
+
 messages::result<step_report> check_next_step(const cli::command_context& ctx,
                                               const step_options& options) {
+  if (const auto version = options.export_version(); !version)
+    return version.error();
   step_report report;
   const auto self = read_agent(ctx.client, report.found);
   if (!self)

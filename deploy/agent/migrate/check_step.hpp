@@ -10,12 +10,14 @@
 namespace troupe::agent::migrate {
 
 struct step_options {
-  std::vector<std::string> paths;  // an agent's configuration
-  bool goes_back = false;          // if the servers run troupe
+  std::vector<std::string> paths;   // an agent's configuration
+  bool goes_back = false;           // if the servers run troupe
+  std::string consul_version = {};  // of the way back; empty: the tested one
   bool accepts_loss = false;
   std::string consul_binary = "consul";
 
   void add_flags(messages::go_flags& flags);
+  messages::result<versions::release> export_version() const;
 };
 
 struct step_report {
@@ -29,7 +31,8 @@ struct step_report {
   bool servers_are_next = false;  // nothing else must move before them
 };
 
-// Fails only if the agent cannot be reached. It leaves out the configuration of a client.
+// Fails only for an invalid version, or if the agent cannot be reached. It leaves out the
+// configuration of a client.
 messages::result<step_report> check_next_step(const gateway::cli::command_context& ctx,
                                               const step_options& options);
 

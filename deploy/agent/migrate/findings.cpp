@@ -19,6 +19,11 @@ void findings::add(const finding& what, const std::string& subject) {
     first.push_back(subject);
 }
 
+void findings::add_warnings(const findings& others, const finding& as) {
+  for (const auto& [what, of] : others.all_)
+    all_[{severity::warning, as.topic, as.text + what.text, as.remedy}] = of;
+}
+
 bool findings::is_ready() const {
   return all_.empty() || all_.begin()->first.level > severity::unchecked;
 }

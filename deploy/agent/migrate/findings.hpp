@@ -14,8 +14,11 @@
 #include "deploy/agent/config/agent_config.hpp"
 #include "gateway/cli/api_client.hpp"
 #include "gateway/cli/command.hpp"
+#include "messages/consul/versions.hpp"
 
 namespace troupe::agent::migrate {
+
+namespace versions = messages::consul_versions;
 
 enum class severity : std::uint8_t { blocker, unchecked, warning, note };
 
@@ -34,6 +37,8 @@ class findings {
  public:
   // `subject` names what it applies to. Equal findings are merged.
   void add(const finding& what, const std::string& subject = {});
+  // Adds each of `others` as a warning, with this introduction and remedy.
+  void add_warnings(const findings& others, const finding& as);
   // Nothing blocks, and every check ran.
   bool is_ready() const;
   bool empty() const { return all_.empty(); }
@@ -63,6 +68,9 @@ gateway::cli::api_client with_flags(const gateway::cli::api_client& client,
                                     const std::vector<std::string>& flags);
 
 class saved_state;
+// Warns of what an export of Consul's data to its own version would lose.
+messages::result<void> check_way_back(saved_state& state, versions::release version,
+                                      findings& found);
 // Of Consul's servers. Returns the nodes whose agents are alive according to the catalog.
 messages::result<std::set<std::string>> check_stored_data(saved_state& state, findings& found);
 // The response of /v1/agent/self, which is empty if the token hides it.

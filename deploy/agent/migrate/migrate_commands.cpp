@@ -30,25 +30,16 @@ namespace cli = gateway::cli;
 constexpr int exit_with_findings = 2;
 constexpr const char* scratch_help = "Directory for temporary copies of the snapshots.";
 
-constexpr const char* unsupported_version =
-    "-consul-version must be 1.14. Later versions of Consul can upgrade from its format.";
-
-bool is_export_version(std::string_view version) {
-  return version == "1.14" || version.starts_with("1.14.");
-}
-
 int run_check(cli::command_context& ctx) {
   step_options options;
-  std::string version;
   options.add_flags(ctx.flags);
-  ctx.flags.add("consul-version", &version, "Check the way back to this version of Consul: 1.14.")
-      .variable("TMPDIR", scratch_help);
+  ctx.flags.variable("TMPDIR", scratch_help);
   ctx.add_format_flag();
   if (const auto done = ctx.parse())
     return *done;
-  options.goes_back = !version.empty();
-  if (options.goes_back && !is_export_version(version))
-    return ctx.usage_error(unsupported_version);
+  options.goes_back = !options.consul_version.empty();
+  if (const auto version = options.export_version(); !version)
+    return ctx.usage_error(version.error().detail);
   auto report = check_next_step(ctx, options);
   if (!report)
     return cli::failed_request(ctx, "Error querying Consul", report.error());
@@ -128,7 +119,9 @@ int run_export(cli::command_context& ctx) {
   std::string output;
   std::string directory;
   bool accepts_loss = false;
-  ctx.flags.add("consul-version", &version, "Version of Consul that will read it: 1.14. Required.")
+  ctx.flags
+      .add("consul-version", &version,
+           "Version of Consul that will read it, from 1.14 to 1.22. Required.")
       .add("output", &output, "Snapshot file to write, for `consul snapshot restore`.")
       .add("data-dir", &directory, "Data directory of a stopped server, for Consul to start from.")
       .add("accept-loss", &accepts_loss, "Leave out what Consul cannot hold.");
@@ -136,13 +129,14 @@ int run_export(cli::command_context& ctx) {
     return *done;
   if (output.empty() == directory.empty())
     return ctx.usage_error("Give either -output or -data-dir.");
-  if (!is_export_version(version))
-    return ctx.usage_error(unsupported_version);
+  const auto target = parse_export_version(version);
+  if (!target)
+    return ctx.usage_error(target.error().detail);
   auto source = saved_state::open(ctx.flags.rest().front(), ctx);
   if (source && source->conversion())
     return cli::wrong_usage(ctx, "this is a snapshot of Consul already");
   findings found;
-  const auto state = source ? export_state(*source, accepts_loss, found) : source.error();
+  const auto state = source ? export_state(*source, *target, accepts_loss, found) : source.error();
   if (!state)
     return cli::failed_request(ctx, "Error reading the snapshot", state.error());
   if (!found.empty())

@@ -73,6 +73,15 @@ result<void> saved_state::advance() {
   return {};
 }
 
+result<void> saved_state::rewind() {
+  auto reader = storage::archive_reader::open(source_.path);
+  if (!reader)
+    return reader.error();
+  reader_ = *std::move(reader);
+  rows_.reset();
+  return advance();
+}
+
 void saved_state::read(google::protobuf::Message& into) const {
   const auto row = storage::whole_row_of(where().second, bytes());
   // The archive's reader refuses unreadable records.

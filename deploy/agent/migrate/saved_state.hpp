@@ -38,6 +38,8 @@ class saved_state {
 
   bool at_end() const { return !rows_; }
   messages::result<void> advance();
+  // Only of a converted snapshot, whose file this object keeps.
+  messages::result<void> rewind();
 
   // Of the current record.
   position where() const { return {slot_, rows_->rows(row_).key()}; }

@@ -89,7 +89,7 @@ messages::result<void> server_probe::translate(std::unique_ptr<rpc::Message> req
                                                rpc::Message& response) {
   const rpc::local_agent agent{
       config_.node_name, config_.datacenter, {}, config_.primary_datacenter};
-  rpc::exchange calls(agent, std::move(request), response);
+  rpc::exchange calls(agent, std::move(request), response, version);
   auto step = calls.run();
   for (; !step.outcome; step = calls.run()) {
     for (const auto& each : step.calls)

@@ -31,6 +31,9 @@ class server_probe {
     return response;
   }
 
+  actors::consul::versions::release version =
+      actors::consul::versions::tested;  // the oldest server's
+
  private:
   actors::consul::call_result send(actors::consul::exchange::call request);
   messages::result<void> translate(std::unique_ptr<google::protobuf::Message> request,

@@ -85,10 +85,11 @@ result<void> agent_actors::start_registry() {
   services = settings_of_it.services;
   settings_of_it.is_local_address = may_be_local_address;
   settings_of_it.is_leaving = [this] { return is_leaving.load(); };
-  settings_of_it.check_storable =
-      [seen = view.seen, datacenter = config.datacenter](const messages::NodeService& service) {
-        return actors::consul::check_storable(*seen, datacenter, service);
-      };
+  settings_of_it.check_storable = [seen = view.seen, servers = view.servers,
+                                   datacenter =
+                                       config.datacenter](const messages::NodeService& service) {
+    return actors::consul::check_storable(*seen, *servers, datacenter, service);
+  };
   settings_of_it.on_proxies = proxy_reporter(mesh);
   auto context = host.context;
   if (security.registry_access)

@@ -12,7 +12,7 @@ namespace troupe::actors::consul {
 namespace {
 
 // One call returns a token with its roles and policies.
-const value& query_token(exchange& with, const std::string& accessor, const std::string& secret) {
+reply query_token(exchange& with, const std::string& accessor, const std::string& secret) {
   return with.query("ACL.TokenRead",
                     object({{"TokenID", accessor.empty() ? secret : accessor},
                             {"TokenIDType", accessor.empty() ? "secret" : "accessor"},
@@ -20,54 +20,56 @@ const value& query_token(exchange& with, const std::string& accessor, const std:
 }
 
 // As an AclTokens.
-value token_with_sources(const value& response) {
-  return object({{"tokens", array(std::vector{response["Token"]})},
-                 {"policies", response["ExpandedPolicies"]},
-                 {"roles", response["ExpandedRoles"]}});
+value token_with_sources(value token, reply response) {
+  return object({{"tokens", array(std::vector{std::move(token)})},
+                 {"policies", *response["ExpandedPolicies"]},
+                 {"roles", *response["ExpandedRoles"]}});
 }
 
 // For a token that will decide about requests.
-void decode_token_rules(exchange& with, value found, m::AclTokens& out) {
-  if (found["ResolvedByAgent"].is_zero())
+void decode_token_rules(exchange& with, reply found, m::AclTokens& out) {
+  if (!with.is_ok())
+    return;
+  if (found.optional("ResolvedByAgent")->is_zero())
     return fail_closed(with, "the Consul server did not return the token's policies");
-  auto token = found.take("Token");
+  auto token = *found["Token"];
   if (token["Type"].bytes == "client" || !token["Policies"].is_zero())
     token.take("Type");  // of a legacy token, where it adds nothing
-  set(found, "Token", std::move(token));
-  drop_template_ids(found);
-  decode_rules(with, token_with_sources(found), out);
+  with.decode_strictly(token_with_sources(std::move(token), found), out);
+  if (auto why = with.recover(m::errc::failed))
+    fail_closed(with, std::move(why->detail));
 }
 
 void read_token(exchange& with, const m::AclTokenGet& request, m::AclTokens& out) {
   const bool is_for_secondary = with.context().any_cluster();  // which resolves the token by it
   if (is_for_secondary)
     with.limit_wait(with.agent().token_ttl * 9 / 10);
-  const auto& found = query_token(with, request.accessor_id(), with.token());
-  if (found["Token"].is_zero())
+  const auto found = query_token(with, request.accessor_id(), with.token());
+  if (found["Token"]->is_zero())
     return;
   if (is_for_secondary)
     decode_token_rules(with, found, out);
   else
-    with.decode(token_with_sources(found), out);
+    with.decode(token_with_sources(*found["Token"], found), out);
 }
 
 // It reports no ACL settings, so the agent's own apply, as for a Consul client.
 void resolve_token(exchange& with, const m::AclRightsQuery& /*request*/, m::AclRights& out) {
   // A changed policy or role does not raise the token's index.
   with.limit_wait(with.agent().token_ttl * 9 / 10);
-  auto found = query_token(
+  const auto found = query_token(
       with, {}, with.token().empty() ? std::string(m::acl::anonymous_secret) : with.token());
   if (with.recover(m::errc::unauthorized)) {
     out.mutable_settings()->set_enabled(false);
     return;
   }
   out.set_bootstrapped(true);
-  const auto& token = found["Token"];
-  if (token.is_zero() ||
-      (!token["Local"].is_zero() && found["SourceDatacenter"].bytes != with.datacenter()))
+  const auto token = found["Token"];
+  if (token->is_zero() || (!token.optional("Local")->is_zero() &&
+                           found["SourceDatacenter"]->bytes != with.datacenter()))
     return;
   m::AclTokens sources;
-  decode_token_rules(with, std::move(found), sources);
+  decode_token_rules(with, found, sources);
   if (with.is_ok())
     storage::add_acl_rights(std::move(sources), with.datacenter(), out);
 }
@@ -81,7 +83,7 @@ void list_tokens(exchange& with, const m::AclTokensQuery& /*request*/, m::AclTok
 
 template <class Rows>
 void read_acl_row(exchange& with, const std::string& kind, Rows& into) {
-  if (const auto& row = with.query("ACL." + kind + "Read", with.arguments())[kind]; !row.is_zero())
+  if (const auto& row = *with.query("ACL." + kind + "Read", with.arguments())[kind]; !row.is_zero())
     with.decode(row, *into.Add());
 }
 
@@ -113,12 +115,13 @@ void log_in(exchange& with, const m::AclLogin& /*request*/, m::AclLoggedIn& out)
   auto arguments = object({{"Auth", with.arguments()}});
   arguments.keys.emplace_back("Token");  // the server refuses a login that carries one
   arguments.items.push_back(literal(""));
-  with.decode(with.write("ACL.Login", arguments), *out.mutable_token());
+  with.decode(with.write("ACL.Login", arguments).with_members({"SecretID"}), *out.mutable_token());
 }
 
 void read_replication(exchange& with, const m::AclReplicationQuery& /*request*/,
                       m::AclReplication& out) {
-  with.decode(with.query("ACL.ReplicationStatus", object()), out);
+  with.decode(with.query("ACL.ReplicationStatus", object()).with_members({"Enabled", "Running"}),
+              out);
 }
 
 void set_token(exchange& with, const m::AclTokenSet& command, m::AclToken& out) {
@@ -127,14 +130,17 @@ void set_token(exchange& with, const m::AclTokenSet& command, m::AclToken& out) 
   if (clones)
     set(token, "AccessorID", command.clone_of());
   with.decode(with.write(clones ? "ACL.TokenClone" : "ACL.TokenSet",
-                         object({{"ACLToken", token}, {"Create", command.create()}})),
+                         object({{"ACLToken", token}, {"Create", command.create()}}))
+                  .with_members({"SecretID"}),
               out);
 }
 
 void bootstrap_acls(exchange& with, const m::AclBootstrap& command, m::CommandResult& out) {
-  if (!command.token().secret_id().empty())
-    with.fail(unsupported("the field BootstrapSecret"));
-  with.decode(with.write("ACL.BootstrapTokens", object()), *out.mutable_acl()->mutable_token());
+  const auto& secret = command.token().secret_id();
+  if (!secret.empty())
+    with.require(versions::since("AclBootstrap", "BootstrapSecret"), "the field BootstrapSecret");
+  const auto made = with.write("ACL.BootstrapTokens", object({{"BootstrapSecret", secret}}));
+  with.decode(made.with_members({"SecretID"}), *out.mutable_acl()->mutable_token());
   if (const auto why = with.recover(m::errc::forbidden))
     out.set_error("Permission denied: " + why->detail);
 }
@@ -143,7 +149,7 @@ void write_acl(exchange& with, const m::AclWrite& command, m::CommandResult& out
   auto& written = *out.mutable_acl();
   out.set_done(true);
   const auto set_row = [&](const std::string& kind, const Message& row, Message& into) {
-    with.decode(with.write("ACL." + kind + "Set", object({{kind, with.encode(row)}})), into);
+    with.decode(*with.write("ACL." + kind + "Set", object({{kind, with.encode(row)}})), into);
   };
   const auto call = [&](std::string_view method) { with.write(method, with.arguments()); };
   switch (command.kind_case()) {
@@ -180,12 +186,6 @@ void write_acl(exchange& with, const m::AclWrite& command, m::CommandResult& out
 
 }  // namespace
 
-void drop_template_ids(value& from) {
-  from.take("TemplateID");
-  for (auto& item : from.items)
-    drop_template_ids(item);
-}
-
 void add_acl_rows(request_table& table) {
   table.coded("", resolve_token);
   table.coded("accessor_id", read_token);
@@ -207,19 +207,6 @@ void add_acl_rows(request_table& table) {
   table.refuse("node revocation or the tokenless agents setting",
                "AclNodeTrustQuery NodeTrustUpdate");
   table.refuse("the list of denied requests", "AclRefusalsQuery");
-
-  table.has_fields<m::AclToken>(
-      "AccessorID SecretID Description Policies Roles ServiceIdentities NodeIdentities Local "
-      "AuthMethod ExpirationTime ExpirationTTL CreateTime Hash");
-  table.has_fields<m::AclLink>("ID Name");
-  table.has_fields<m::AclServiceIdentity>("ServiceName Datacenters");
-  table.has_fields<m::AclNodeIdentity>("NodeName Datacenter");
-  table.has_fields<m::AclPolicy>("ID Name Description Rules Datacenters Hash");
-  table.has_fields<m::AclRole>(
-      "ID Name Description Policies ServiceIdentities NodeIdentities Hash");
-  table.has_fields<m::AclAuthMethod>(
-      "Name Type DisplayName Description MaxTokenTTL TokenLocality Config");
-  table.has_fields<m::AclBindingRule>("ID Description AuthMethod Selector BindType BindName");
 }
 
 }  // namespace troupe::actors::consul

@@ -29,7 +29,7 @@ void list_services(exchange& with, const m::ServicesQuery& request, m::Services&
       (*out.mutable_services())[instance.service_name()];
     return;
   }
-  const auto& services = with.query("Catalog.ListServices", object())["Services"];
+  const auto& services = *with.query("Catalog.ListServices", object())["Services"];
   for (std::size_t i = 0; i < services.keys.size(); ++i) {
     auto& tags = (*out.mutable_services())[m::to_valid_utf8(services.keys[i])];
     with.decode(object({{"tags", services.items[i]}}), tags);
@@ -48,7 +48,7 @@ void read_health(exchange& with, const m::ServiceHealthQuery& request, m::Servic
     set(arguments, "PeerName",
         request.options().peer().empty() ? request.selection().peer() : request.options().peer());
     with.limit_wait(std::chrono::seconds{30});
-    out.set_virtual_ip(with.read("Catalog.VirtualIPForService", std::move(arguments)).bytes);
+    out.set_virtual_ip(with.read("Catalog.VirtualIPForService", std::move(arguments))->bytes);
     return;
   }
   with.query_into("Health.ServiceNodes", std::move(arguments), out, "instances=Nodes");
@@ -63,7 +63,7 @@ void read_health(exchange& with, const m::ServiceHealthQuery& request, m::Servic
 }
 
 void list_datacenters(exchange& with, const m::DatacentersQuery& /*request*/, m::Datacenters& out) {
-  with.decode(object({{"names", with.query("Catalog.ListDatacenters", object())}}), out);
+  with.decode(object({{"names", *with.query("Catalog.ListDatacenters", object())}}), out);
 }
 
 void register_node(exchange& with, const m::RegisterRequest& /*command*/, m::CommandResult& out) {
@@ -85,45 +85,13 @@ void update_coordinate(exchange& with, const m::UpdateCoordinate& request, m::Do
 
 void map_datacenters(exchange& with, const m::DatacenterMapsQuery& /*request*/,
                      m::DatacenterMaps& out) {
-  with.decode(object({{"maps", with.read("Coordinate.ListDatacenters", object())}}), out);
-}
-
-// Without PeerName, with which a caller could write a peer's imported rows.
-void add_catalog_structs(request_table& table) {
-  table.has_fields<m::Node>("ID Node Address Datacenter TaggedAddresses Meta");
-  table.has_fields<m::NodeService>(
-      "Kind ID Service Tags Address TaggedAddresses Meta Port SocketPath Weights EnableTagOverride "
-      "Proxy Connect");
-  table.has_fields<m::ServiceAddress>("Address Port");
-  table.has_fields<m::Weights>("Passing Warning");
-  table.has_fields<m::ServiceProxy>(
-      "DestinationServiceName DestinationServiceID LocalServiceAddress LocalServicePort "
-      "LocalServiceSocketPath Mode Config Upstreams MeshGateway Expose TransparentProxy");
-  table.has_fields<m::Upstream>(
-      "DestinationType DestinationPeer DestinationName Datacenter LocalBindAddress LocalBindPort "
-      "LocalBindSocketPath LocalBindSocketMode Config MeshGateway CentrallyConfigured");
-  table.has_fields<m::MeshGateway>("Mode");
-  table.has_fields<m::Expose>("Checks Paths");
-  table.has_fields<m::ExposePath>("ListenerPort Path LocalPathPort Protocol ParsedFromCheck");
-  table.has_fields<m::TransparentProxy>("OutboundListenerPort DialedDirectly");
-  table.has_fields<m::ServiceConnect>("Native PeerMeta");
-  table.has_fields<m::PeerMeta>("SNI SpiffeID Protocol");
-  table.has_fields<m::HealthCheck>(
-      "Node CheckID Name Status Notes Output ServiceID ServiceName ServiceTags Type Interval "
-      "Timeout ExposedPort Definition");
-  table.has_fields<m::HealthCheckDefinition>(
-      "HTTP TLSServerName TLSSkipVerify Header Method Body DisableRedirects TCP UDP H2PING "
-      "OSService H2PingUseTLS Interval OutputMaxSize Timeout DeregisterCriticalServiceAfter "
-      "ScriptArgs DockerContainerID Shell GRPC GRPCUseTLS AliasNode AliasService TTL");
-  table.has_fields<m::CoordinateEntry>("Node Segment Coord");
-  table.has_fields<m::Coordinate>("Vec Error Adjustment Height");
+  with.decode(object({{"maps", *with.read("Coordinate.ListDatacenters", object())}}), out);
 }
 
 }  // namespace
 
 // Fields without an argument or code are hints, which troupe's older servers ignore too.
 void add_catalog_rows(request_table& table) {
-  add_catalog_structs(table);
   table.query<m::NodesQuery>("at_address", "Catalog.ListNodes", "nodes=Nodes");
   table.query<m::NodeServicesQuery>("node=Node", "Catalog.NodeServiceList",
                                     "node=NodeServices.Node services=NodeServices.Services");
@@ -141,7 +109,7 @@ void add_catalog_rows(request_table& table) {
   table.coded(
       "datacenter id=ID node=Node address=Address tagged_addresses=TaggedAddresses "
       "node_meta=NodeMeta service=Service check=Check checks=Checks "
-      "skip_node_update=SkipNodeUpdate tag_fence",
+      "skip_node_update=SkipNodeUpdate locality=Locality tag_fence",
       register_node);
   table.coded("datacenter node=Node service_id=ServiceID check_id=CheckID address",
               deregister_node);

@@ -17,19 +17,22 @@ namespace troupe::actors::consul {
 namespace {
 
 void read_roots(exchange& with, const m::CaRootsQuery& /*request*/, m::CaRoots& out) {
-  with.decode(with.query("ConnectCA.Roots", object()), out);
+  with.decode(with.query("ConnectCA.Roots", object())
+                  .with_members({"ActiveRootID", "TrustDomain", "Roots"}),
+              out);
 }
 
 // Before signing, so that a certificate is never taken for one of a later root.
 const value& current_roots(exchange& with) {
-  const auto& roots = with.read("ConnectCA.Roots", object());
+  const auto& roots =
+      with.read("ConnectCA.Roots", object()).with_members({"ActiveRootID", "TrustDomain", "Roots"});
   if (roots["ActiveRootID"].is_zero())
     with.fail({m::errc::unavailable, "the CA has no root yet"});
   return roots;
 }
 
 const value& sign_csr(exchange& with, const std::string& der) {
-  return with.write("ConnectCA.Sign", object({{"CSR", csr_pem(der)}}));
+  return with.write("ConnectCA.Sign", object({{"CSR", csr_pem(der)}})).with_members({"CertPEM"});
 }
 
 void sign_service(exchange& with, const m::CaSign& request, m::CaSigned& out) {
@@ -57,16 +60,16 @@ void renew_node(exchange& with, const m::EnrollRequest& request, m::Enrolled& ou
 // All of Config, as from a Consul client: without its key, writing it back would rotate the root.
 void read_ca_configuration(exchange& with, const m::CaConfigurationQuery& /*request*/,
                            m::CaConfigurations& out) {
-  const auto& found = with.query("ConnectCA.ConfigurationGet", object());
+  const auto found = with.query("ConnectCA.ConfigurationGet", object());
   google::protobuf::Struct config;
-  with.decode(found["Config"], config);
+  with.decode(*found["Config"], config);
   auto& shown = *out.mutable_configuration();
-  with.decode(object({{"test_state", found["State"]}}), *shown.mutable_config());
+  with.decode(object({{"test_state", *found["State"]}}), *shown.mutable_config());
   shown.set_written_config(m::to_json(config));
-  shown.set_provider(found["Provider"].bytes);
-  shown.set_force_without_cross_signing(found["ForceWithoutCrossSigning"].bits != 0);
-  shown.set_create_index(found["CreateIndex"].bits);
-  shown.set_modify_index(found["ModifyIndex"].bits);
+  shown.set_provider(found["Provider"]->bytes);
+  shown.set_force_without_cross_signing(found["ForceWithoutCrossSigning"]->bits != 0);
+  shown.set_create_index(found["CreateIndex"]->bits);
+  shown.set_modify_index(found["ModifyIndex"]->bits);
 }
 
 void configure_ca(exchange& with, const m::CaConfigure& request, m::CaConfigured& /*out*/) {
@@ -111,6 +114,8 @@ m::result<m::Enrolled> read_enrollment(const value& issued, const value& roots) 
   made.set_root_id(roots["ActiveRootID"].bytes);
   for (const auto& root : roots["Roots"].items)
     made.add_authorities(root["RootCert"].bytes);
+  if (made.authorities().empty() || std::ranges::count(made.authorities(), std::string()) > 0)
+    return m::failure{m::errc::failed, "the Consul server's response has no root certificate"};
   return made;
 }
 
@@ -120,10 +125,6 @@ void add_certificate_rows(request_table& table) {
   table.coded("node request names addresses", renew_node);
   table.coded("", read_ca_configuration);
   table.coded("wanted", configure_ca);
-  table.has_fields<m::CaConfiguration>("Provider Config ForceWithoutCrossSigning");
-  table.has_fields<m::CaSettings>(
-      "IntermediateCertTTL LeafCertTTL RootCertTTL PrivateKeyType PrivateKeyBits PrivateKey "
-      "RootCert test_state CSRMaxPerSecond CSRMaxConcurrent");
   table.refuse("join tokens", "JoinTokenRequest JoinTokenRevoke");
 }
 

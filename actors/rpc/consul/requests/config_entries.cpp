@@ -1,7 +1,6 @@
 // Config entries, and what the servers compile from them.
 #include <algorithm>
-#include <array>
-#include <map>
+#include <set>
 
 #include "actors/blocking_query/keep_if.hpp"
 #include "actors/rpc/consul/requests/mesh.hpp"
@@ -12,6 +11,7 @@
 #include "messages/config_entry/kinds.hpp"
 #include "messages/config_entry/service_config.pb.h"
 #include "messages/config_entry/service_config_query.pb.h"
+#include "messages/go_compat/go_quote.hpp"
 #include "messages/msgpack/fill_row.hpp"
 #include "messages/proposal.pb.h"
 #include "messages/text/ascii.hpp"
@@ -20,18 +20,25 @@ namespace troupe::actors::consul {
 
 namespace {
 
-constexpr std::array<std::string_view, 10> consul_entry_kinds{
-    "exported-services",  "ingress-gateway",  "mesh",
-    "proxy-defaults",     "service-defaults", "service-intentions",
-    "service-resolver",   "service-router",   "service-splitter",
-    "terminating-gateway"};
-
 // Null: the request has failed.
 const FieldDescriptor* require_entry_kind(exchange& with, const std::string& kind) {
-  if (is_consul_entry_kind(kind))
-    return m::config_entries::find_kind(kind)->field;
-  with.fail(unsupported("config entries of the kind " + kind));
-  return nullptr;
+  with.require(versions::since_entry_kind(kind), "config entries of the kind " + kind);
+  return with.is_ok() ? m::config_entries::find_kind(kind)->field : nullptr;
+}
+
+// A server ignores those that it does not know, so a waiting query outlasts an upgrade.
+value all_entry_kinds() {
+  std::vector<std::string_view> names;
+  for (const auto& kind : m::config_entries::stored_kinds()) {
+    if (versions::since_entry_kind(kind.name) != versions::never)
+      names.push_back(kind.name);
+  }
+  return array(names);
+}
+
+void require_entry_framing(exchange& with, bool is_valid) {
+  if (!is_valid)
+    with.fail({m::errc::failed, "cannot read the Consul server's config entries"});
 }
 
 // Strict for every kind, since a caller may write back what it has read.
@@ -40,25 +47,30 @@ m::ConfigEntry decode_entry(exchange& with, const std::string& kind, value field
   if (kind == "proxy-defaults") {  // it is encoded twice
     if (auto inner = m::msgpack::decoder(fields.bytes).next())
       fields = *std::move(inner);
-    fields.take("Protocol");  // later versions copy it from Config
   }
-  const auto* field = require_entry_kind(with, kind);
-  if (field == nullptr)
+  const auto* known = m::config_entries::find_kind(kind);
+  require_entry_framing(with, known != nullptr);
+  if (known == nullptr)
     return entry;
-  auto& definition = *m::ConfigEntry::GetReflection()->MutableMessage(&entry, field);
+  auto& definition = *m::ConfigEntry::GetReflection()->MutableMessage(&entry, known->field);
   // These have fields for namespaces, which every edition of Consul stores.
   const bool keeps_namespaces = entry.has_service_router() || entry.has_service_splitter() ||
                                 entry.has_service_resolver() || entry.has_exported_services();
   const auto filled = m::msgpack::fill_row(fields, definition);
   if (!filled || !filled->unknown_fields.empty() || (filled->is_enterprise && !keeps_namespaces))
-    decode_rules(with, fields, definition);  // which says why
+    decode_rules(with, fields, definition);                         // which says why
+  with.decode(object({{"Status", fields["Status"]}}), definition);  // derived, but callers read it
   m::config_entries::with_definition(entry, [&](auto& each) { each.set_kind(kind); });
   return entry;
 }
 
-void require_entry_framing(exchange& with, bool is_valid) {
-  if (!is_valid)
-    with.fail({m::errc::failed, "cannot read the Consul server's config entries"});
+// The kind, the entry and the meta; or an empty kind and the meta.
+std::optional<m::ConfigEntry> found_entry(exchange& with, const value& response) {
+  const auto& parts = response.items;
+  if (parts.size() == 3)
+    return decode_entry(with, parts[0].bytes, parts[1]);
+  require_entry_framing(with, parts.size() == 2 && parts[0].is_zero());
+  return std::nullopt;
 }
 
 void read_entries(exchange& with, const m::ConfigEntriesQuery& request, m::ConfigEntries& out) {
@@ -75,24 +87,27 @@ void read_entries(exchange& with, const m::ConfigEntriesQuery& request, m::Confi
     out.set_incomplete(!with.recover(m::errc::unauthorized));
   }
   if (kind.empty()) {
-    set(arguments, "Kinds", array(consul_entry_kinds));
+    set(arguments, "Kinds", all_entry_kinds());
     // A count, pairs of kind and entry, and the meta.
-    const auto& parts = with.query("ConfigEntry.ListAll", arguments).items;
+    const auto& parts = with.query("ConfigEntry.ListAll", arguments)->items;
     require_entry_framing(with, !parts.empty() && parts.size() == 2 * parts[0].bits + 2);
-    for (std::size_t i = 1; i + 2 < parts.size(); i += 2)
-      *out.add_entries() = decode_entry(with, parts[i].bytes, parts[i + 1]);
+    for (std::size_t i = 1; i + 2 < parts.size(); i += 2) {
+      auto fields = parts[i + 1];
+      fields.take("Status");  // a secondary stores these entries, and derives its own
+      *out.add_entries() = decode_entry(with, parts[i].bytes, std::move(fields));
+    }
     return;
   }
   require_entry_kind(with, kind);
   if (request.name().empty()) {
     // A count, the kind, and the response.
-    const auto& parts = with.query("ConfigEntry.List", arguments).items;
+    const auto parts = with.query("ConfigEntry.List", arguments).items();
     require_entry_framing(with, parts.size() == 3);
     if (!with.is_ok())
       return;
-    for (const auto& fields : parts[2]["Entries"].items)
+    for (const auto& fields : parts[2]["Entries"]->items)
       *out.add_entries() = decode_entry(with, kind, fields);
-  } else if (auto entry = found_entry(with, with.query("ConfigEntry.Get", arguments))) {
+  } else if (auto entry = found_entry(with, *with.query("ConfigEntry.Get", arguments))) {
     *out.add_entries() = *std::move(entry);
   }
   reads::keep_if(*out.mutable_entries(), [&](const auto& each) { return filter->matches(each); });
@@ -112,18 +127,17 @@ void set_entry(exchange& with, const m::ConfigEntrySet& command, m::CommandResul
   if (field == nullptr)
     return;
   m::config_entries::set_indexes(entry, {.modified = command.cas()});
-  m::config_entries::with_definition(entry, [](auto& each) { each.clear_kind(); });
   const auto request =
       entry_request(with, kind, command.has_cas() ? "upsert-cas" : "upsert",
                     with.encode(m::ConfigEntry::GetReflection()->GetMessage(entry, field)));
-  out.set_done(!with.write("ConfigEntry.Apply", request).is_zero());
+  out.set_done(!with.write("ConfigEntry.Apply", request)->is_zero());
 }
 
 void delete_entry(exchange& with, const m::ConfigEntryDelete& command, m::CommandResult& out) {
   require_entry_kind(with, command.kind());
   const auto request = entry_request(with, command.kind(),
                                      command.has_cas() ? "delete-cas" : "delete", with.arguments());
-  out.set_done(!with.write("ConfigEntry.Delete", request)["Deleted"].is_zero());
+  out.set_done(!with.write("ConfigEntry.Delete", request)["Deleted"]->is_zero());
 }
 
 void read_chain(exchange& with, const m::DiscoveryChainQuery& request, m::DiscoveryChains& out) {
@@ -136,111 +150,55 @@ void read_chain(exchange& with, const m::DiscoveryChainQuery& request, m::Discov
   with.query_into("DiscoveryChain.Get", std::move(arguments), out, "chain=Chain");
 }
 
-// The resolved form wakes for every entry that matters, and has the protocols of upstreams that the
-// token may not read. The agent merges the entries itself.
+// The token may not read every upstream. Such a one has no endpoints, and must not cost the proxy
+// its other settings. TCP suits any service, which the default protocol may not.
+std::string upstream_protocol(exchange& with, const std::string& name) {
+  // Not by decode_entry(): only the protocol matters, whatever else the entry has.
+  const auto parts =
+      with.watch("ConfigEntry.Get", object({{"Kind", "service-defaults"}, {"Name", name}})).items();
+  if (!with.recover(m::errc::forbidden)) {
+    require_entry_framing(with, parts.size() == 3 || (parts.size() == 2 && parts[0]->is_zero()));
+    return parts.size() == 3 ? parts[1]["Protocol"]->bytes : "";
+  }
+  with.limit_wait(with.agent().token_ttl);
+  with.warn("the protocol of the upstream " + m::go_quote(name) +
+            " is taken for tcp, because its proxy's token lacks service:read for it");
+  return "tcp";
+}
+
+// The agent merges the entries itself. Consul's resolved form differs between versions.
 void read_central_config(exchange& with, const m::ServiceConfigQuery& request,
                          m::ServiceConfigEntries& out) {
-  std::vector<value> upstreams;
-  for (const auto& name : request.upstreams())
-    upstreams.push_back(object({{"ID", name}}));
-  const auto& resolved = with.query("ConfigEntry.ResolveServiceConfig",
-                                    object({{"Name", request.service()},
-                                            {"UpstreamIDs", array(upstreams)},
-                                            {"Mode", "transparent"}}));  // adds those of Overrides
-  require_entry_framing(with, resolved.items.size() == 1);
-  const auto add = [&](std::string_view kind, std::string_view name) {
-    const auto& response = with.read("ConfigEntry.Get", object({{"Kind", kind}, {"Name", name}}));
-    if (auto entry = found_entry(with, response))
-      *out.add_entries() = *std::move(entry);
-  };
+  with.watches_one_table();
+  m::ConfigEntry global;
+  m::ConfigEntry own;
   with.concurrently([&] {
-    add("proxy-defaults", "global");
-    add("service-defaults", request.service());
+    global = watch_entry(with, "proxy-defaults", "global");
+    own = watch_entry(with, "service-defaults", request.service());
   });
   if (!with.is_ok())
     return;
-  std::map<std::string, std::string> protocols;  // Consul's order varies
-  for (const auto& each : resolved.items[0]["UpstreamIDConfigs"].items)
-    protocols[each["Upstream"]["ID"].bytes] = each["Config"]["protocol"].bytes;
-  for (const auto& [name, protocol] : protocols) {
-    if (!protocol.empty() && name != "*" && m::folded(name) != m::folded(request.service()))
-      *out.add_entries() =
-          decode_entry(with, "service-defaults", object({{"Name", name}, {"Protocol", protocol}}));
-  }
-}
-
-void add_defaults_structs(request_table& table) {
-  table.has_fields<m::ProxyDefaults>("Name Config Mode TransparentProxy MeshGateway Expose Meta");
-  table.has_fields<m::ServiceDefaults>(
-      "Name Protocol Mode TransparentProxy MeshGateway Expose ExternalSNI UpstreamConfig "
-      "Destination MaxInboundConnections LocalConnectTimeoutMs LocalRequestTimeoutMs "
-      "BalanceInboundConnections Meta");
-  table.has_fields<m::UpstreamConfiguration>("Overrides Defaults");
-  table.has_fields<m::UpstreamSettings>(
-      "Name EnvoyListenerJSON EnvoyClusterJSON Protocol ConnectTimeoutMs Limits PassiveHealthCheck "
-      "MeshGateway BalanceOutboundConnections");
-  table.has_fields<m::UpstreamLimits>("MaxConnections MaxPendingRequests MaxConcurrentRequests");
-  table.has_fields<m::PassiveHealthCheck>(
-      "Interval MaxFailures EnforcingConsecutive5xx MaxEjectionPercent BaseEjectionTime");
-  table.has_fields<m::ExternalDestination>("Addresses Port");
-  table.has_fields<m::MeshEntry>("TransparentProxy TLS HTTP Peering Meta");
-  table.has_fields<m::MeshTransparentProxy>("MeshDestinationsOnly");
-  table.has_fields<m::MeshTls>("Incoming Outgoing");
-  table.has_fields<m::MeshDirectionalTls>("TLSMinVersion TLSMaxVersion CipherSuites");
-  table.has_fields<m::MeshHttp>("SanitizeXForwardedClientCert");
-  table.has_fields<m::MeshPeering>("PeerThroughMeshGateways");
-}
-
-void add_chain_structs(request_table& table) {
-  table.has_fields<m::ServiceRouter>("Name Routes Meta");
-  table.has_fields<m::ServiceRoute>("Match Destination");
-  table.has_fields<m::RouteMatch>("HTTP");
-  table.has_fields<m::RouteHttpMatch>("PathExact PathPrefix PathRegex Header QueryParam Methods");
-  table.has_fields<m::RouteHeaderMatch>("Name Present Exact Prefix Suffix Regex Invert");
-  table.has_fields<m::RouteQueryMatch>("Name Present Exact Regex");
-  table.has_fields<m::RouteDestination>(
-      "Service ServiceSubset Namespace Partition PrefixRewrite RequestTimeout IdleTimeout "
-      "NumRetries RetryOnConnectFailure RetryOn RetryOnStatusCodes RequestHeaders ResponseHeaders");
-  table.has_fields<m::HeaderModifiers>("Add Set Remove");
-  table.has_fields<m::ServiceSplitter>("Name Splits Meta");
-  table.has_fields<m::ServiceSplit>(
-      "Weight Service ServiceSubset Namespace Partition RequestHeaders ResponseHeaders");
-  table.has_fields<m::ServiceResolver>(
-      "Name DefaultSubset Subsets Redirect Failover ConnectTimeout RequestTimeout LoadBalancer "
-      "Meta");
-  table.has_fields<m::ServiceSubset>("Filter OnlyPassing");
-  table.has_fields<m::ServiceRedirect>("Service ServiceSubset Namespace Partition Datacenter Peer");
-  table.has_fields<m::ServiceFailover>("Service ServiceSubset Namespace Datacenters Targets");
-  table.has_fields<m::FailoverTarget>("Service ServiceSubset Partition Namespace Datacenter Peer");
-  table.has_fields<m::LoadBalancer>("Policy RingHashConfig LeastRequestConfig HashPolicies");
-  table.has_fields<m::RingHashConfig>("MinimumRingSize MaximumRingSize");
-  table.has_fields<m::LeastRequestConfig>("ChoiceCount");
-  table.has_fields<m::HashPolicy>("Field FieldValue CookieConfig SourceIP Terminal");
-  table.has_fields<m::CookieConfig>("Session TTL Path");
-}
-
-void add_gateway_structs(request_table& table) {
-  table.has_fields<m::IngressGateway>("Name TLS Listeners Defaults Meta");
-  table.has_fields<m::IngressDefaults>("MaxConnections MaxPendingRequests MaxConcurrentRequests");
-  table.has_fields<m::IngressListener>("Port Protocol TLS Services");
-  table.has_fields<m::IngressService>(
-      "Name Hosts TLS RequestHeaders ResponseHeaders MaxConnections MaxPendingRequests "
-      "MaxConcurrentRequests Meta");
-  table.has_fields<m::GatewayTls>("Enabled SDS TLSMinVersion TLSMaxVersion CipherSuites");
-  table.has_fields<m::GatewayServiceTls>("SDS");
-  table.has_fields<m::GatewaySds>("ClusterName CertResource");
-  table.has_fields<m::TerminatingGateway>("Name Services Meta");
-  table.has_fields<m::LinkedService>("Name CAFile CertFile KeyFile SNI");
-  table.has_fields<m::ExportedServices>("Name Services Meta");
-  table.has_fields<m::ExportedService>("Name Namespace Consumers");
-  table.has_fields<m::ServiceConsumer>("Partition Peer");
+  std::set<std::string> upstreams;
+  for (const auto& name : request.upstreams())
+    upstreams.insert(m::folded(name));
+  for (const auto& each : own.service_defaults().upstream_config().overrides())
+    upstreams.insert(m::folded(each.name()));
+  for (const auto& name : {m::folded(request.service()), std::string("*"), std::string()})
+    upstreams.erase(name);
+  if (global.has_proxy_defaults())
+    *out.add_entries() = std::move(global);
+  if (own.has_service_defaults())
+    *out.add_entries() = std::move(own);
+  with.concurrently([&] {
+    for (const auto& name : upstreams) {
+      if (const auto protocol = upstream_protocol(with, name); !protocol.empty())
+        *out.add_entries() = decode_entry(with, "service-defaults",
+                                          object({{"Name", name}, {"Protocol", protocol}}));
+    }
+  });
 }
 
 }  // namespace
-
-bool is_consul_entry_kind(std::string_view kind) {
-  return std::ranges::count(consul_entry_kinds, kind) > 0;
-}
 
 value wrap_entry(const std::string& kind, value entry, value request) {
   set(entry, "Kind", kind);
@@ -250,20 +208,13 @@ value wrap_entry(const std::string& kind, value entry, value request) {
   return literal(to_bytes(literal(kind)) + to_bytes(request));
 }
 
-// The kind, the entry and the meta; or an empty kind and the meta.
-std::optional<m::ConfigEntry> found_entry(exchange& with, const value& response) {
-  const auto& parts = response.items;
-  if (parts.size() == 3)
-    return decode_entry(with, parts[0].bytes, parts[1]);
-  require_entry_framing(with, parts.size() == 2 && parts[0].is_zero());
-  return std::nullopt;
+m::ConfigEntry watch_entry(exchange& with, std::string_view kind, std::string_view name) {
+  return found_entry(with, *with.watch("ConfigEntry.Get", object({{"Kind", kind}, {"Name", name}})))
+      .value_or(m::ConfigEntry());
 }
 
-// Consul always checks the chains. An entry's Kind is added by wrap_entry().
+// Consul always checks the chains.
 void add_config_entry_rows(request_table& table) {
-  add_defaults_structs(table);
-  add_chain_structs(table);
-  add_gateway_structs(table);
   table.coded("kind=Kind name=Name from_primary page", read_entries);
   table.coded("entry cas check_chains", set_entry);
   table.coded("kind name=Name cas=ModifyIndex check_chains", delete_entry);

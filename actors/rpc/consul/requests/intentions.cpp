@@ -33,7 +33,8 @@ void match_intentions(exchange& with, const m::IntentionMatchQuery& request,
     names.push_back(object({{"Name", name}}));
   const auto match =
       object({{"Type", request.by_source() ? "source" : "destination"}, {"Entries", array(names)}});
-  const auto& lists = with.query("Intention.Match", object({{"Match", match}}))["Matches"].items;
+  const auto& lists =
+      with.query("Intention.Match", object({{"Match", match}})).optional("Matches")->items;
   if (lists.size() != names.size())
     fail_closed(with, "the Consul server sent no list of intentions");
   for (const auto& list : lists)
@@ -41,12 +42,12 @@ void match_intentions(exchange& with, const m::IntentionMatchQuery& request,
 }
 
 void list_intentions(exchange& with, const m::IntentionsQuery& request, m::Intentions& out) {
-  const auto& found =
+  const auto found =
       request.id().empty() && request.destination().empty()
           ? with.query("Intention.List", object())
           : with.query("Intention.Get",
                        object({{"IntentionID", request.id()}, {"Exact", with.arguments()}}));
-  decode_intentions(with, found["Intentions"], *out.mutable_intentions());
+  decode_intentions(with, *found["Intentions"], *out.mutable_intentions());
 }
 
 // Consul's check needs only service:read, but knows neither peers nor default_intention_policy.
@@ -59,7 +60,8 @@ void check_intention(exchange& with, const m::IntentionCheckQuery& request,
     const auto check = object({{"SourceName", source},
                                {"DestinationName", request.destination()},
                                {"SourceType", "consul"}});
-    out.set_allowed(!with.read("Intention.Check", object({{"Check", check}}))["Allowed"].is_zero());
+    out.set_allowed(
+        !with.read("Intention.Check", object({{"Check", check}}))["Allowed"]->is_zero());
     if (peer.empty() && request.by_default().setting() != "default_intention_policy")
       return;
   }
@@ -93,7 +95,7 @@ void write_intention(exchange& with, const m::IntentionWrite& command, m::Comman
                                  {"Description", source["Description"]},
                                  {"Meta", source["LegacyMeta"]}});
   const auto request = object({{"Op", verbs.at(command.verb())}, {"Intention", intention}});
-  out.set_intention_id(with.write("Intention.Apply", request).bytes);
+  out.set_intention_id(with.write("Intention.Apply", request)->bytes);
   out.set_done(true);
 }
 
@@ -105,13 +107,6 @@ void add_intention_rows(request_table& table) {
               list_intentions);
   table.coded("source destination explain by_default", check_intention);
   table.coded("verb id destination source", write_intention);
-  table.has_fields<m::ServiceIntentions>("Name Sources Meta");
-  table.has_fields<m::SourceIntention>(
-      "Name Action Permissions Precedence LegacyID Type Description LegacyMeta LegacyCreateTime "
-      "LegacyUpdateTime Peer");
-  table.has_fields<m::IntentionPermission>("Action HTTP");
-  table.has_fields<m::IntentionHttpMatch>("PathExact PathPrefix PathRegex Header Methods");
-  table.has_fields<m::IntentionHeaderMatch>("Name Present Exact Prefix Suffix Regex Invert");
 }
 
 }  // namespace troupe::actors::consul

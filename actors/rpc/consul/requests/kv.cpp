@@ -29,15 +29,16 @@ void write_key(exchange& with, const m::KvWrite& command, m::CommandResult& out)
   auto arguments = with.arguments();
   set(arguments, "Op", kv_verbs.at(verb));
   // Only conditional verbs have a result.
-  out.set_done(with.write("KVS.Apply", std::move(arguments)).bits != 0 || verb == m::KvWrite::SET ||
-               verb == m::KvWrite::DELETE || verb == m::KvWrite::DELETE_TREE);
+  out.set_done(with.write("KVS.Apply", std::move(arguments))->bits != 0 ||
+               verb == m::KvWrite::SET || verb == m::KvWrite::DELETE ||
+               verb == m::KvWrite::DELETE_TREE);
 }
 
 void create_session(exchange& with, const m::SessionCreate& command, m::CommandResult& out) {
   out.set_session_id(
       with.write("Session.Apply",
                  object({{"Op", "create"}, {"Session", with.encode(command.session())}}))
-          .bytes);
+          ->bytes);
   out.set_done(true);
 }
 
@@ -68,8 +69,8 @@ value transaction_arguments(const exchange& with) {
   return object({{"Ops", std::move(operations)}});
 }
 
-void decode_transaction(exchange& with, const value& from, m::TxnOutcome& out) {
-  with.decode(object({{"results", from["Results"]}, {"errors", from["Errors"]}}), out);
+void decode_transaction(exchange& with, reply from, m::TxnOutcome& out) {
+  with.decode(object({{"results", *from["Results"]}, {"errors", *from["Errors"]}}), out);
 }
 
 void apply_transaction(exchange& with, const m::Txn& /*command*/, m::CommandResult& out) {
@@ -90,7 +91,6 @@ void add_kv_rows(request_table& table) {
   table.query<m::KvList>("prefix=Key", "KVS.List", "entries=Entries");
   table.coded("prefix=Prefix separator=Seperator page", list_key_names);
   table.coded("verb entry=DirEnt", write_key);
-  table.has_fields<m::KvEntry>("LockIndex Key Flags Value Session");
   table.refuse("a stream of KV changes", "KvChangesQuery KvNewsQuery");
   table.refuse("kv apply or rollback", "KvApply KvPlanQuery KvResolve");
   table.refuse("KV quotas", "KvQuotaWrite KvQuotasQuery");
@@ -104,17 +104,9 @@ void add_kv_rows(request_table& table) {
   table.query<m::NodeSessions>("node=Node", "Session.NodeSessions", "sessions=Sessions");
   table.coded("session", create_session);
   table.coded("id=ID", destroy_session);
-  table.has_fields<m::Session>(
-      "ID Name Node LockDelay Behavior TTL NodeChecks ServiceChecks Checks");
-  table.has_fields<m::SessionServiceCheck>("ID Namespace");
 
   table.coded("ops=Ops", apply_transaction);
   table.coded("ops=Ops", read_in_transaction);
-  table.has_fields<m::TxnOp>("KV Node Service Check");
-  table.has_fields<m::TxnKvOp>("Verb Key Value Flags Index Session");
-  table.has_fields<m::TxnNodeOp>("Verb Node");
-  table.has_fields<m::TxnServiceOp>("Verb Node Service");
-  table.has_fields<m::TxnCheckOp>("Verb Check");
 }
 
 }  // namespace troupe::actors::consul

@@ -24,10 +24,10 @@ namespace {
 using instances_by_service = std::map<std::string, std::vector<m::CheckServiceNode>>;
 
 // Sorted, because Consul's order varies.
-std::set<std::string> listed_names(const value& services) {
+std::set<std::string> listed_names(reply services) {
   std::set<std::string> names;
-  for (const auto& each : services.items)
-    names.insert(m::to_valid_utf8(each["Name"].bytes));
+  for (const auto& each : services.items())
+    names.insert(m::to_valid_utf8(each["Name"]->bytes));
   return names;
 }
 
@@ -39,26 +39,21 @@ void read_peer_trust(exchange& with, const m::PeerTrustQuery& request,
   if (!request.has_exported_service())
     return fail_closed(with, unsupported("cluster peering").detail);
   const auto& service = request.exported_service();
-  const auto& exports = with.query("Internal.ExportedPeeredServices", object());
-  for (const auto& of_peer : exports["Services"].items) {
+  const auto exports = with.query("Internal.ExportedPeeredServices", object());
+  for (const auto& of_peer : exports["Services"].items()) {
     if (listed_names(of_peer).contains(service))
       fail_closed(with, unsupported("cluster peering for the exported service " + service).detail);
   }
 }
 
-m::ConfigEntry watch_defaults(exchange& with, std::string_view kind, std::string_view name) {
-  return found_entry(with, with.watch("ConfigEntry.Get", object({{"Kind", kind}, {"Name", name}})))
-      .value_or(m::ConfigEntry());
-}
-
 void add_implied_destinations(exchange& with, const std::set<std::string>& names,
                               m::ImpliedUpstreams& out) {
-  const auto global = watch_defaults(with, "proxy-defaults", "global");
+  const auto global = watch_entry(with, "proxy-defaults", "global");
   const auto& config = global.proxy_defaults().config().fields();
   const auto protocol =
       config.contains("protocol") ? m::folded(config.at("protocol").string_value()) : "tcp";
   for (const auto& name : names) {
-    const auto own = watch_defaults(with, "service-defaults", name).service_defaults();
+    const auto own = watch_entry(with, "service-defaults", name).service_defaults();
     if (!own.has_destination())
       continue;
     auto& row = *out.add_upstreams();
@@ -72,7 +67,7 @@ void add_implied_destinations(exchange& with, const std::set<std::string>& names
 // instances. The list grants nothing: the destination's proxy decides.
 void read_implied_upstreams(exchange& with, const m::ImpliedUpstreamsQuery& /*request*/,
                             m::ImpliedUpstreams& out) {
-  const auto list = [&](std::string_view method) -> const value& {
+  const auto list = [&](std::string_view method) {
     return with.watch(method, with.arguments())["Services"];
   };
   with.concurrently([&] {
@@ -82,8 +77,8 @@ void read_implied_upstreams(exchange& with, const m::ImpliedUpstreamsQuery& /*re
         !names.empty())
       add_implied_destinations(with, names, out);
     // Listed so that each reports why it has no endpoints.
-    for (const auto& each : list("Internal.PeeredUpstreams").items)
-      with.decode(object({{"name", each["ServiceName"]["Name"]}, {"peer", each["Peer"]}}),
+    for (const auto& each : list("Internal.PeeredUpstreams").items())
+      with.decode(object({{"name", *each["ServiceName"]["Name"]}, {"peer", *each["Peer"]}}),
                   *out.add_upstreams());
   });
 }
@@ -97,15 +92,15 @@ void read_gateway_links(exchange& with, const m::GatewayServicesQuery& request,
   // A row for each link and instance. A service may be linked on several ports.
   std::map<std::string, std::set<std::int64_t>> ports;
   instances_by_service instances;
-  const auto& dump = with.query("Internal.GatewayServiceDump", with.arguments());
-  for (const auto& row : dump["Dump"].items) {
+  const auto dump = with.query("Internal.GatewayServiceDump", with.arguments());
+  for (const auto& row : dump["Dump"].items()) {
     m::GatewayService link;
-    with.decode(row["GatewayService"], link);
+    with.decode(*row["GatewayService"], link);
     const auto& name = link.service().name();
     if (ports[name].insert(link.port()).second)
       *out.add_services() = link;
-    if (auto& own = instances[name]; ports[name].size() == 1 && !row["Service"].is_zero())
-      with.decode(row, own.emplace_back());
+    if (auto& own = instances[name]; ports[name].size() == 1 && !row["Service"]->is_zero())
+      with.decode(*row, own.emplace_back());
   }
   for (const auto& [name, own] : instances)
     reads::summarize_service(name, own, *out.add_summaries());
@@ -124,15 +119,16 @@ void read_mesh_routes(exchange& with, const m::MeshRoutesQuery& /*request*/, m::
   with.concurrently([&] {
     // A gateway that listened would be sent its share of the peers' connections, and drop them.
     for (const auto* method : {"Internal.ExportedPeeredServices", "Internal.PeeredUpstreams"}) {
-      if (!with.watch(method, object())["Services"].is_zero())
+      if (!with.watch(method, object())["Services"]->is_zero())
         with.fail(unsupported("a mesh gateway with cluster peering"));
     }
     names = listed_names(with.watch("Catalog.ServiceList", object())["Services"]);
-    const auto& parts = with.watch("ConfigEntry.List", object({{"Kind", "service-resolver"}}));
-    if (parts.items.empty())
-      return;
-    for (const auto& each : parts.items.back()["Entries"].items)
-      resolvers[m::folded(each["Name"].bytes)] = &each;
+    const auto parts =
+        with.watch("ConfigEntry.List", object({{"Kind", "service-resolver"}})).items();
+    if (parts.empty())
+      return with.fail({m::errc::failed, "cannot read the Consul server's config entries"});
+    for (const auto& each : parts.back()["Entries"].items())
+      resolvers[m::folded(each["Name"]->bytes)] = &*each;
   });
   for (const auto& name : names) {
     auto& row = *out.add_services();
@@ -150,15 +146,15 @@ void read_mesh_endpoints(exchange& with, const m::MeshEndpointsQuery& request,
         return each.service() != targets[0].service() || !each.peer().empty();
       }))
     return with.fail(unsupported("a batch of mesh services"));
-  const auto& health = with.query(
+  const auto health = with.query(
       "Health.ServiceNodes", object({{"ServiceName", targets[0].service()}, {"Connect", true}}));
   std::vector<m::CheckServiceNode> instances;
-  for (const auto& each : health["Nodes"].items)
+  for (const auto& each : health["Nodes"]->items)
     with.decode(each, instances.emplace_back());
   for (const auto& target : targets) {
     auto& row = *out.add_targets();
     row.set_id(target.id());
-    if (instances.empty() && !health["ResultsFilteredByACLs"].is_zero())
+    if (instances.empty() && !health["ResultsFilteredByACLs"]->is_zero())
       row.set_problem("the token lacks service:read or node:read for its instances");
     const auto filter =
         m::filter::expression::compile(target.filter(), *m::CheckServiceNode::descriptor());
@@ -178,17 +174,17 @@ void read_mesh_endpoints(exchange& with, const m::MeshEndpointsQuery& request,
 // -- topology -----------------------------------------------------------------------------
 
 // `side` is Upstream or Downstream.
-void add_neighbors(exchange& with, const value& topology, const std::string& side,
+void add_neighbors(exchange& with, reply topology, const std::string& side,
                    google::protobuf::RepeatedPtrField<m::ServiceNeighbor>& out) {
   instances_by_service instances;
-  for (const auto& row : topology[side + "s"].items) {
-    const auto& service = row["Service"];
-    const auto& name = service["Kind"].bytes == "connect-proxy"
-                           ? service["Proxy"]["DestinationServiceName"]
-                           : service["Service"];
-    with.decode(row, instances[name.bytes].emplace_back());
+  for (const auto& row : topology[side + "s"].items()) {
+    const auto service = row["Service"];
+    const auto name = service.optional("Kind")->bytes == "connect-proxy"
+                          ? service["Proxy"]["DestinationServiceName"]
+                          : service["Service"];
+    with.decode(*row, instances[name->bytes].emplace_back());
   }
-  const auto& sources = topology[side + "Sources"];
+  const auto& sources = *topology[side + "Sources"];
   for (std::size_t i = 0; i < sources.keys.size(); ++i) {
     if (sources.items[i].bytes == "routing-config")
       instances.try_emplace(sources.keys[i]);
@@ -198,7 +194,7 @@ void add_neighbors(exchange& with, const value& topology, const std::string& sid
     neighbor.set_datacenter(with.datacenter());
     reads::summarize_service(m::to_valid_utf8(name), own, neighbor);
     neighbor.set_source(m::to_valid_utf8(sources[name].bytes));
-    with.decode(topology[side + "Decisions"][name], *neighbor.mutable_intention());
+    with.decode(*topology[side + "Decisions"].optional(name), *neighbor.mutable_intention());
   }
 }
 
@@ -206,18 +202,18 @@ void read_service_topology(exchange& with, const m::ServiceTopologyQuery& reques
                            m::ServiceTopology& out) {
   auto arguments = with.arguments();
   set(arguments, "ServiceKind", request.is_ingress() ? "ingress-gateway" : "");
-  const auto& found = with.query("Internal.ServiceTopology", std::move(arguments));
-  const auto& topology = found["ServiceTopology"];
-  with.decode(object({{"protocol", topology["MetricsProtocol"]},
-                      {"transparent_proxy", topology["TransparentProxy"]},
-                      {"filtered", found["FilteredByACLs"]}}),
+  const auto found = with.query("Internal.ServiceTopology", std::move(arguments));
+  const auto topology = found["ServiceTopology"];
+  with.decode(object({{"protocol", *topology["MetricsProtocol"]},
+                      {"transparent_proxy", *topology["TransparentProxy"]},
+                      {"filtered", *found["FilteredByACLs"]}}),
               out);
   add_neighbors(with, topology, "Upstream", *out.mutable_upstreams());
   add_neighbors(with, topology, "Downstream", *out.mutable_downstreams());
   const auto& own = request.viewpoint();
   for (const auto* side : {"UpstreamDecisions", "DownstreamDecisions"}) {
-    for (const auto& each : topology[side].items) {
-      if (own.has_default_allow() && own.default_allow() == each["DefaultAllow"].is_zero())
+    for (const auto& each : topology[side].items()) {
+      if (own.has_default_allow() && own.default_allow() == each["DefaultAllow"]->is_zero())
         with.fail(unsupported("the topology with this agent's default_intention_policy"));
     }
   }

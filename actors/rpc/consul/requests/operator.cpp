@@ -14,15 +14,16 @@ namespace {
 
 void read_raft_status(exchange& with, const m::RaftStatusQuery& /*request*/, m::RaftStatus& out) {
   with.concurrently([&] {
-    out.set_leader_address(with.read("Status.Leader", object()).bytes);
-    for (const auto& peer : with.read("Status.Peers", object()).items)
+    out.set_leader_address(with.read("Status.Leader", object())->bytes);
+    for (const auto& peer : with.read("Status.Peers", object())->items)
       out.mutable_configuration()->add_servers()->set_address(peer.bytes);
   });
 }
 
 void read_raft_servers(exchange& with, const m::RaftServersQuery& /*request*/,
                        m::RaftServerRows& out) {
-  with.decode(with.read("Operator.RaftGetConfiguration", with.arguments()), out);
+  with.decode(
+      with.read("Operator.RaftGetConfiguration", with.arguments()).with_members({"Servers"}), out);
 }
 
 void remove_raft_server(exchange& with, const m::OperateRaft& request, m::Done& /*out*/) {
@@ -36,7 +37,8 @@ void remove_raft_server(exchange& with, const m::OperateRaft& request, m::Done& 
 
 void read_autopilot(exchange& with, const m::AutopilotConfigurationQuery& /*request*/,
                     m::AutopilotConfigurations& out) {
-  with.decode(with.query("Operator.AutopilotGetConfiguration", object()),
+  with.decode(with.query("Operator.AutopilotGetConfiguration", object())
+                  .with_members({"CleanupDeadServers"}),
               *out.add_configurations());
 }
 
@@ -44,22 +46,22 @@ void set_autopilot(exchange& with, const m::AutopilotConfigurationSet& command,
                    m::CommandResult& out) {
   auto configuration = with.encode(command.configuration());
   set(configuration, "ModifyIndex", command.modify_index());
-  const auto& matched = with.write("Operator.AutopilotSetConfiguration",
-                                   object({{"Config", configuration}, {"CAS", command.cas()}}));
+  const auto& matched = *with.write("Operator.AutopilotSetConfiguration",
+                                    object({{"Config", configuration}, {"CAS", command.cas()}}));
   out.set_done(!command.cas() || matched.bits != 0);
 }
 
 void read_autopilot_state(exchange& with, const m::AutopilotStateQuery& /*request*/,
                           m::AutopilotState& out) {
-  const auto& state = with.read("Operator.AutopilotState", object());
+  const auto state = with.read("Operator.AutopilotState", object());
   with.decode(
-      object({{"healthy", state["Healthy"]}, {"failure_tolerance", state["FailureTolerance"]}}),
+      object({{"healthy", *state["Healthy"]}, {"failure_tolerance", *state["FailureTolerance"]}}),
       out);
-  for (const auto& server : state["Servers"].items) {
+  for (const auto& server : state["Servers"].items()) {
     auto& row = *out.add_servers();
     for (const auto* part : {"Server", "Stats", "Health"})
-      with.decode(server[part], row);
-    row.set_status(server["State"].bytes);
+      with.decode(*server[part], row);
+    row.set_status(server["State"]->bytes);
   }
 }
 
@@ -88,9 +90,6 @@ void add_operator_rows(request_table& table) {
   table.coded("", read_autopilot);
   table.coded("configuration cas modify_index", set_autopilot);
   table.coded("", read_autopilot_state);
-  table.has_fields<m::AutopilotConfiguration>(
-      "CleanupDeadServers LastContactThreshold MaxTrailingLogs MinQuorum ServerStabilizationTime "
-      "RedundancyZoneTag DisableUpgradeMigration UpgradeVersionTag");
   table.coded(
       "operation key=Key relay_factor=RelayFactor local_only=LocalOnly "
       "by_another_datacenter=Forwarded",

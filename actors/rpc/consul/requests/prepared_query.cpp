@@ -11,7 +11,7 @@ void set_query(exchange& with, const m::PreparedQuerySet& command, m::CommandRes
   const auto* operation = command.create() ? "create" : "update";
   out.set_query_id(with.write("PreparedQuery.Apply",
                               object({{"Op", operation}, {"Query", with.encode(command.query())}}))
-                       .bytes);
+                       ->bytes);
   out.set_done(true);
 }
 
@@ -61,13 +61,6 @@ void add_prepared_query_rows(request_table& table) {
   table.coded("id_or_name=QueryIDOrName", explain_query);
   table.coded("query create", set_query);
   table.coded("id=ID", delete_query);
-  table.has_fields<m::PreparedQuery>("ID Name Session Token Template Service DNS");
-  table.has_fields<m::QueryTemplate>("Type Regexp RemoveEmptyTags");
-  table.has_fields<m::QueryService>(
-      "Service Failover OnlyPassing IgnoreCheckIDs Near Tags NodeMeta ServiceMeta Connect Peer");
-  table.has_fields<m::QueryFailover>("NearestN Datacenters Targets");
-  table.has_fields<m::QueryFailoverTarget>("Peer Datacenter");
-  table.has_fields<m::QueryDns>("TTL");
 }
 
 }  // namespace troupe::actors::consul

@@ -15,9 +15,9 @@ namespace {
 
 // Links are stored by ID.
 template <class Row>
-const Row& add_replica(exchange& with, value from, google::protobuf::RepeatedPtrField<Row>& to) {
+const Row& add_replica(exchange& with, const value& from,
+                       google::protobuf::RepeatedPtrField<Row>& to) {
   auto& row = *to.Add();
-  drop_template_ids(from);
   decode_rules(with, from, row);
   const auto drop_names = [](auto& links) {
     for (auto& link : links)
@@ -30,12 +30,12 @@ const Row& add_replica(exchange& with, value from, google::protobuf::RepeatedPtr
   return row;
 }
 
-void add_token_replica(exchange& with, value token, m::AclCopy& out) {
+void add_token_replica(exchange& with, const value& token, m::AclCopy& out) {
   if (token["SecretID"].is_zero() || token["SecretID"].bytes == "<hidden>")
     return fail_closed(with, "Permission denied: the tokens' secrets are hidden");
   // Without its rules, a legacy token would fall back to the default policy.
   if (token["Legacy"].is_zero())
-    out.add_token_ids(add_replica(with, std::move(token), *out.mutable_tokens()).accessor_id());
+    out.add_token_ids(add_replica(with, token, *out.mutable_tokens()).accessor_id());
 }
 
 // Consul cannot list only what has changed, so any change returns all rows and IDs. A list also
@@ -45,7 +45,7 @@ void read_acl_replicas(exchange& with, const m::AclCopyQuery& request, m::AclCop
   std::uint64_t index = 0;
   with.concurrently([&] {
     for (const auto* method : {"ACL.TokenBatchRead", "ACL.RoleBatchRead", "ACL.PolicyBatchRead"})
-      index += with.watch(method, object())["Index"].bits;
+      index += with.watch(method, object())["Index"]->bits;
   });
   if (index == request.after())
     return;
@@ -53,14 +53,14 @@ void read_acl_replicas(exchange& with, const m::AclCopyQuery& request, m::AclCop
   const auto anonymous = object({{"TokenID", m::acl::anonymous_secret}, {"TokenIDType", "secret"}});
   const auto& tokens =
       request.without_tokens()
-          ? with.read("ACL.TokenRead", anonymous)["Token"]
-          : with.read("ACL.TokenList", object({{"IncludeGlobal", true}}))["Tokens"];
-  const auto& roles = with.read("ACL.RoleList", object())["Roles"];
+          ? *with.read("ACL.TokenRead", anonymous)["Token"]
+          : *with.read("ACL.TokenList", object({{"IncludeGlobal", true}}))["Tokens"];
+  const auto& roles = *with.read("ACL.RoleList", object())["Roles"];
   std::vector<std::string> ids;
-  for (const auto& each : with.read("ACL.PolicyList", object())["Policies"].items)
-    ids.push_back(each["ID"].bytes);
+  for (const auto& each : with.read("ACL.PolicyList", object())["Policies"].items())
+    ids.push_back(each["ID"]->bytes);
   const auto& policies =
-      with.read("ACL.PolicyBatchRead", object({{"PolicyIDs", array(ids)}}))["Policies"];
+      *with.read("ACL.PolicyBatchRead", object({{"PolicyIDs", array(ids)}}))["Policies"];
   if (policies.items.empty() || tokens.items.empty())
     return fail_closed(with, "Permission denied: the policies or tokens are hidden");
   for (const auto& each : policies.items)
@@ -77,12 +77,13 @@ void read_acl_replicas(exchange& with, const m::AclCopyQuery& request, m::AclCop
 void sign_intermediate(exchange& with, const m::CaSignAuthority& request,
                        m::CaSignedAuthority& out) {
   m::CaRoots roots;
-  with.decode(with.read("ConnectCA.Roots", object()), roots);
+  with.decode(with.read("ConnectCA.Roots", object()).with_members({"TrustDomain", "Roots"}), roots);
   const auto active = std::ranges::find_if(roots.roots(), &m::CaRoot::active);
   if (active == roots.roots().end())
     return with.fail({m::errc::unavailable, "the CA has no root yet"});
   const auto& pem =
-      with.write("ConnectCA.SignIntermediate", object({{"CSR", csr_pem(request.request())}})).bytes;
+      with.write("ConnectCA.SignIntermediate", object({{"CSR", csr_pem(request.request())}}))
+          ->bytes;
   out.mutable_root()->set_cluster_id(
       roots.trust_domain().substr(0, roots.trust_domain().find('.')));
   auto& root = *out.mutable_root()->mutable_root() = *active;

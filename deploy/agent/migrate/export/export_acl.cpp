@@ -1,5 +1,6 @@
 // Tokens, policies, roles, auth methods and binding rules.
 #include <algorithm>
+#include <utility>
 
 #include <boost/algorithm/string/case_conv.hpp>
 #include <fmt/format.h>
@@ -89,11 +90,18 @@ std::string policy_for(exporter& to, const messages::AclTemplatedPolicy& link,
   return id;
 }
 
+versions::release since_template(const messages::AclTemplatedPolicy& link) {
+  return versions::since("AclTemplatedPolicy", "TemplateName=" + link.template_name());
+}
+
 // Dropping a template could widen access, since a specific rule overrides a more general one.
 template <class Row>
 void replace_templates(exporter& to, Row& row) {
-  for (const auto& link : row.templated_policies()) {
-    if (link.template_name() == "builtin/service") {
+  for (const auto all = std::exchange(*row.mutable_templated_policies(), {});
+       const auto& link : all) {
+    if (since_template(link) <= to.version) {
+      *row.add_templated_policies() = link;
+    } else if (link.template_name() == "builtin/service") {
       auto& identity = *row.add_service_identities();
       identity.set_service_name(link.template_variables().name());
       *identity.mutable_datacenters() = link.datacenters();
@@ -101,17 +109,20 @@ void replace_templates(exporter& to, Row& row) {
       row.add_policies()->set_id(policy_for(to, link, *from));
     }
   }
-  row.clear_templated_policies();
 }
 
 void export_token(exporter& to, messages::AclToken token) {
   const auto subject = "token " + token.accessor_id();
   // Replication would delete a policy that only a secondary has.
-  if (token.local() && std::ranges::any_of(token.templated_policies(), [](const auto& link) {
-        return link.template_name() != "builtin/service";
-      }))
-    return to.report_loss("Local tokens with a templated policy are left out.", subject);
-  token.clear_name();  // a label that each login gets
+  auto needed = to.version;
+  for (const auto& link : token.templated_policies()) {
+    if (token.local() && link.template_name() != "builtin/service")
+      needed = std::max(needed, since_template(link));
+  }
+  if (needed > to.version)
+    return to.report_loss("Local tokens with a templated policy are left out.", subject, needed);
+  if (!to.has("AclToken", "Name"))
+    token.clear_name();  // a label that each login gets
   replace_templates(to, token);
   add_hashed(to, record_type::token, std::move(token), subject);
 }
@@ -128,7 +139,8 @@ void export_acl_row(exporter& to, const saved_state& state) {
     add_hashed(to, record_type::role, *role, "role " + role->name());
   }
   if (auto method = state.row<storage::acl_auth_method_table>()) {
-    method->clear_token_name_format();
+    if (!to.has("AclAuthMethod", "TokenNameFormat"))
+      method->clear_token_name_format();
     for (auto& [name, setting] : *method->mutable_config()->mutable_fields()) {
       if (std::ranges::count(setting.list_value().values(), "EdDSA",
                              &google::protobuf::Value::string_value) > 0)
@@ -144,8 +156,11 @@ void export_acl_row(exporter& to, const saved_state& state) {
   if (const auto rule = state.row<storage::acl_binding_rule_table>()) {
     const auto subject = "binding rule " + rule->id();
     // It stays, because its policy may deny.
-    if (rule->bind_type().ends_with("policy"))
-      to.report_loss("A login fails if it matches a rule that binds a policy.", subject);
+    if (const auto needed = versions::since_value(
+            *messages::AclBindingRule::descriptor()->FindFieldByName("bind_type"),
+            rule->bind_type());
+        needed > to.version)
+      to.report_loss("A login fails if it matches a rule that binds a policy.", subject, needed);
     to.add(record_type::binding_rule, to.encode(*rule, subject));
   }
   if (const auto revoked = state.row<storage::revoked_node_table>())

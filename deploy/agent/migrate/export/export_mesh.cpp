@@ -15,7 +15,6 @@
 #include "messages/go_compat/go_duration.hpp"
 #include "messages/text/hex.hpp"
 #include "storage/ca/tables.hpp"
-#include "storage/catalog/tables.hpp"
 #include "storage/config_entry/tables.hpp"
 
 namespace troupe::agent::migrate {
@@ -24,8 +23,10 @@ namespace {
 
 // Without a condition, an allow could match more requests, and a deny fewer.
 void deny_what_consul_cannot_check(exporter& to, messages::ServiceIntentions& entry) {
-  const bool needs_jwt = entry.jwt().ByteSizeLong() > 0;
-  entry.clear_jwt();
+  const auto jwt_since = versions::since("ServiceIntentions", "JWT");
+  const bool needs_jwt = entry.jwt().ByteSizeLong() > 0 && jwt_since > to.version;
+  if (needs_jwt)
+    entry.clear_jwt();
   const auto is_wildcard = [](const auto& each) {
     return each.name() == "*" && each.peer().empty();
   };
@@ -36,33 +37,34 @@ void deny_what_consul_cannot_check(exporter& to, messages::ServiceIntentions& en
     rest.set_precedence(entry.name() == "*" ? 5 : 8);
   }
   if (needs_jwt && entry.name() == "*")
-    to.report_widening("Consul cannot require a JWT for all destinations.", "service-intentions/*");
+    to.report_widening("Consul cannot require a JWT for all destinations.", "service-intentions/*",
+                       jwt_since);
   for (auto& source : *entry.mutable_sources()) {
-    if (!needs_jwt && rpc::consul_requests().encode(source))
+    auto needed = needs_jwt ? jwt_since : to.version;
+    const auto note = [&](const rpc::FieldDescriptor& field) {
+      needed = std::max(needed, versions::since(field));
+      return rpc::extra_field::drop;
+    };
+    if (rpc::consul_requests().encode(source, note, to.version) && needed == to.version)
       continue;
     to.report_loss("Consul cannot check the conditions of these intentions, so they become a deny.",
-                   source.name() + " => " + entry.name());
+                   source.name() + " => " + entry.name(), needed);
     source.clear_permissions();
     source.set_action("deny");
   }
 }
 
-void refuse_guards(exporter& to, const messages::extensions::extension_list& all,
-                   const std::string& subject) {
-  if (std::ranges::any_of(all, [](const auto& each) {
-        return messages::extensions::read_extension(each).is_guard;
-      }))
-    to.report_widening("Consul lacks Envoy extensions, and these may deny requests.", subject);
-}
-
 // Without its peer, an override would apply to the local service of that name.
 void drop_peer_overrides(exporter& to, messages::UpstreamConfiguration& upstreams,
                          const std::string& subject) {
+  const auto needed = versions::since("UpstreamSettings", "Peer");
+  if (needed <= to.version)
+    return;
   auto& all = *upstreams.mutable_overrides();
   const auto end =
       std::remove_if(all.begin(), all.end(), [](const auto& each) { return !each.peer().empty(); });
   if (end != all.end())
-    to.report_loss("Overrides for upstreams in a peer are left out.", subject);
+    to.report_loss("Overrides for upstreams in a peer are left out.", subject, needed);
   all.erase(end, all.end());
 }
 
@@ -70,22 +72,27 @@ void export_entry(exporter& to, messages::ConfigEntry entry) {
   namespace entries = messages::config_entries;
   const auto kind = entries::kind_of(entry);
   const auto subject = kind + "/" + entries::name_of(entry);
-  if (!rpc::is_consul_entry_kind(kind))
-    return to.report_loss("Config entries of kinds that Consul lacks are left out.", subject);
+  if (const auto needed = versions::since_entry_kind(kind); needed > to.version)
+    return to.report_loss("Config entries of the kind " + kind + " are left out.", subject, needed);
   if (entry.has_service_intentions())
     deny_what_consul_cannot_check(to, *entry.mutable_service_intentions());
   if (entry.service_defaults().has_upstream_config())
     drop_peer_overrides(to, *entry.mutable_service_defaults()->mutable_upstream_config(), subject);
-  refuse_guards(to, entry.service_defaults().envoy_extensions(), subject);
-  refuse_guards(to, entry.proxy_defaults().envoy_extensions(), subject);
-  if (entry.mesh().http().incoming().request_normalization().ByteSizeLong() > 0)
+  entries::with_definition(entry, [&](auto& each) {
+    if constexpr (requires { each.mutable_envoy_extensions(); })
+      drop_later_extensions(to, *each.mutable_envoy_extensions(), subject);
+  });
+  if (const auto needed = versions::since("MeshIncomingHttp", "RequestNormalization");
+      needed > to.version &&
+      entry.mesh().http().incoming().request_normalization().ByteSizeLong() > 0)
     to.report_widening("Consul lacks RequestNormalization, on which L7 intentions may rely.",
-                       subject);
-  entries::with_definition(entry, [](auto& each) { each.clear_kind(); });
+                       subject, needed);
   const auto& definition =
       messages::ConfigEntry::GetReflection()->GetMessage(entry, entries::find_kind(kind)->field);
-  to.add(record_type::config_entry,
-         rpc::wrap_entry(kind, to.encode(definition, subject), rpc::object()));
+  auto fields = to.encode(definition, subject);
+  if (entry.has_proxy_defaults() && to.has("ProxyDefaults", "Protocol"))
+    rpc::set(fields, "Protocol", fields["Config"]["protocol"]);
+  to.add(record_type::config_entry, rpc::wrap_entry(kind, std::move(fields), rpc::object()));
 }
 
 // Consul finds the key by a digest of the configuration, and else makes a new root.
@@ -133,11 +140,28 @@ void add_ca_configuration(exporter& to, const messages::CaRootSet& active,
 
 }  // namespace
 
+void drop_later_extensions(exporter& to, messages::extensions::extension_list& all,
+                           const std::string& subject) {
+  const auto is_later = [&](const messages::EnvoyExtension& written) {
+    const auto one = messages::extensions::read_extension(written);
+    const auto needed = one.is_guard && one.is_supported()
+                            ? versions::since("EnvoyExtension", one.name + "=" + one.proxy_type)
+                            : versions::since("EnvoyExtension", "Name=" + one.name);
+    if (needed <= to.version)
+      return false;
+    if (one.is_guard)
+      to.report_widening("Consul would not apply these Envoy extensions, which may deny requests.",
+                         subject, needed);
+    else
+      to.report_loss("The Envoy extension " + one.name + " is left out.", subject, needed);
+    return true;
+  };
+  all.erase(std::remove_if(all.begin(), all.end(), is_later), all.end());
+}
+
 void export_mesh_row(exporter& to, const saved_state& state) {
   if (auto entry = state.row<storage::config_entry_table>())
     export_entry(to, *std::move(entry));
-  if (const auto service = state.row<storage::service_table>())
-    refuse_guards(to, service->proxy().envoy_extensions(), service->node() + "/" + service->id());
   if (auto root = state.row<storage::ca_root_table>())
     to.roots.push_back(*std::move(root));
   if (auto configuration = state.row<storage::ca_configuration_table>())

@@ -10,8 +10,10 @@
 #include <boost/algorithm/string/erase.hpp>
 #include <boost/endian/conversion.hpp>
 #include <boost/locale/encoding_utf.hpp>
+#include <fmt/format.h>
 
 #include "actors/rpc/consul/server_standing.hpp"
+#include "messages/ca/connect.pb.h"
 #include "messages/catalog/service_ports.hpp"
 #include "messages/network/host_port.hpp"
 #include "storage/assembly/tables.hpp"
@@ -53,11 +55,17 @@ class catalog_export {
 
   void add_service(messages::NodeService& service) {
     const auto subject = "service " + service.node() + "/" + service.id();
-    if (service.kind() == "api-gateway") {
+    if (const auto needed = versions::since_value(
+            *messages::NodeService::descriptor()->FindFieldByName("kind"), service.kind());
+        needed > to_.version) {
       left_out_.insert(storage::service_table::key(service.node(), service.id()));
-      return to_.report_loss("API gateways are left out.", subject);
+      return to_.report_loss("Services of the kind " + service.kind() + " are left out.", subject,
+                             needed);
     }
-    messages::fill_default_port(service);
+    if (!to_.has("NodeService", "Ports"))
+      messages::fill_default_port(service);
+    if (service.has_proxy())
+      drop_later_extensions(to_, *service.mutable_proxy()->mutable_envoy_extensions(), subject);
     add_to_node(service.node(), "Service", to_.encode(service, subject));
     if (service.meta().contains(storage::elsewhere_meta))
       to_.report_loss("Failover by service meta has no effect.", subject);
@@ -112,26 +120,72 @@ void refuse_merged_names(exporter& to, const saved_state& state, std::set<std::w
         "Consul would merge each of these with a record whose name differs only in case.", subject);
 }
 
-// Numbers that were given back are not used again.
-void export_virtual_ip(exporter& to, std::string_view key, std::string_view text) {
-  using table = storage::virtual_ip_table;
-  std::uint32_t number = 0;
-  std::from_chars(text.data(), text.data() + text.size(), number);
-  std::array<unsigned char, 16> bytes{};  // an offset, as an IPv4-mapped address
-  boost::endian::store_big_u64(&bytes[8], 0xffff'0000'0000U | number);
-  const std::string address(bytes.begin(), bytes.end());
-  const auto name = [&] { return std::string(key.substr(table::of_service("").size())); };
-  if (key == table::highest())
-    to.add(record_type::free_virtual_ip, rpc::object({{"IP", address}, {"IsCounter", true}}));
-  else if (key.starts_with(table::of_service("")))
-    to.add(
-        record_type::virtual_ip,
-        rpc::object({{"Service", rpc::object({{"ServiceName", rpc::object({{"Name", name()}})}})},
-                     {"IP", address},
-                     {"CreateIndex", to.index},
-                     {"ModifyIndex", to.index}}));
-  else if (key.starts_with(table::all_given()))
-    to.report_loss("Manual virtual IPs are left out.", name());
+// Consul keeps a service's manual addresses in the record of its automatic one.
+class virtual_ip_export {
+ public:
+  explicit virtual_ip_export(exporter& to) : to_(to) {}
+
+  // Numbers that were given back are not used again.
+  void add_row(const saved_state& state) {
+    using table = storage::virtual_ip_table;
+    const auto row = state.where().first == table::slot
+                         ? storage::whole_row_of(state.where().second, state.bytes())
+                         : std::nullopt;
+    if (!row)
+      return;
+    const std::string_view key = row->key;
+    const auto name = [&] { return std::string(key.substr(table::of_service("").size())); };
+    if (key == table::highest())
+      to_.add(record_type::free_virtual_ip,
+              rpc::object({{"IP", address_of(row->value)}, {"IsCounter", true}}));
+    else if (key.starts_with(table::of_service("")))
+      services_[name()].address = address_of(row->value);
+    else if (key.starts_with(table::all_given()))
+      messages::ensure(services_[name()].manual.ParseFromString(std::string(row->value)));
+  }
+
+  void finish() {
+    const auto needed = versions::since("ServiceVirtualIP", "ManualIPs");
+    for (auto& [name, of] : services_) {
+      if (!of.manual.addresses().empty() && (needed > to_.version || of.address.empty())) {
+        to_.report_loss("Manual virtual IPs are left out.", name, needed);
+        of.manual.Clear();
+      }
+      const auto service = rpc::object({{"ServiceName", rpc::object({{"Name", name}})}});
+      if (!of.address.empty())
+        to_.add(record_type::virtual_ip,
+                rpc::object({{"Service", service},
+                             {"IP", of.address},
+                             {"ManualIPs", rpc::array(of.manual.addresses())},
+                             {"CreateIndex", to_.index},
+                             {"ModifyIndex", to_.index}}));
+    }
+  }
+
+ private:
+  struct addresses {
+    std::string address;
+    messages::AssignVirtualIps manual;
+  };
+
+  // An offset, as an IPv4-mapped address.
+  static std::string address_of(std::string_view text) {
+    std::uint32_t number = 0;
+    std::from_chars(text.data(), text.data() + text.size(), number);
+    std::array<unsigned char, 16> bytes{};
+    boost::endian::store_big_u64(&bytes[8], 0xffff'0000'0000U | number);
+    return {bytes.begin(), bytes.end()};
+  }
+
+  exporter& to_;
+  std::map<std::string, addresses> services_;
+};
+
+std::string with_needed_version(const std::string& text, versions::release needed,
+                                versions::release target) {
+  return needed == versions::never || needed <= target
+             ? text
+             : fmt::format("{} That needs Consul {} or later.", text, needed.text());
 }
 
 void export_data_row(exporter& to, const saved_state& state) {
@@ -163,8 +217,6 @@ void export_data_row(exporter& to, const saved_state& state) {
   const auto row = whole_row_of(state.where().second, state.bytes());
   if (!row)  // the archive's reader has refused it
     return;
-  if (slot == virtual_ip_table::slot)
-    export_virtual_ip(to, row->key, row->value);
   if (slot == join_token_table::slot)
     to.report_loss(
         "Agents that enrolled with a join token need a certificate file and an agent token.", {});
@@ -178,11 +230,30 @@ void export_data_row(exporter& to, const saved_state& state) {
 
 }  // namespace
 
+messages::result<versions::release> parse_export_version(std::string_view text) {
+  const auto version = versions::parse_release(text);
+  if ((text != version.text() && text != version.text() + ".0") || version < versions::oldest ||
+      version.series() > versions::newest)
+    return messages::failure{
+        messages::errc::bad_request,
+        fmt::format(
+            "-consul-version must be from {0} to {1}, such as {2}. Later versions of Consul "
+            "can upgrade from the format of {1}.",
+            versions::oldest.text(), versions::newest.text(), versions::tested.text())};
+  return text == versions::oldest.text() ? versions::tested : version;
+}
+
 rpc::value exporter::encode(const rpc::Message& row, const std::string& subject) {
-  auto made = rpc::consul_requests().encode(row, [&](const rpc::FieldDescriptor& field) {
-    report_loss("The field " + field.json_name() + " is left out.", subject);
+  const auto drop = [&](const rpc::FieldDescriptor& field) {
+    if (versions::restricts_access(field))
+      report_widening("Consul lacks the field " + field.json_name() + ", which restricts access.",
+                      subject, versions::since(field));
+    else
+      report_loss("The field " + field.json_name() + " is left out.", subject,
+                  versions::since(field));
     return rpc::extra_field::drop;
-  });
+  };
+  auto made = rpc::consul_requests().encode(row, drop, version);
   messages::ensure(made.has_value());
   return *std::move(made);
 }
@@ -195,15 +266,18 @@ void exporter::add_index(std::string_view name, std::uint64_t value) {
   add(record_type::index, rpc::object({{"Key", name}, {"Value", value}}));
 }
 
-void exporter::report_loss(const std::string& text, const std::string& subject) {
-  found_.add({accepts_loss_ ? severity::warning : severity::blocker, "loss", text,
+void exporter::report_loss(const std::string& text, const std::string& subject,
+                           versions::release needed) {
+  found_.add({accepts_loss_ ? severity::warning : severity::blocker, "loss",
+              with_needed_version(text, needed, version),
               accepts_loss_ ? "None: the loss is accepted."
                             : "Replace what depends on it, or give -accept-loss."},
              subject);
 }
 
-void exporter::report_widening(const std::string& text, const std::string& subject) {
-  found_.add({severity::blocker, "access", text,
+void exporter::report_widening(const std::string& text, const std::string& subject,
+                               versions::release needed) {
+  found_.add({severity::blocker, "access", with_needed_version(text, needed, version),
               "Replace it and remove it, while troupe's servers run. -accept-loss "
               "does not widen access."},
              subject);
@@ -221,22 +295,25 @@ std::vector<std::string> exporter::take_pieces() {
   return pieces;
 }
 
-messages::result<exported_state> export_state(saved_state& state, bool accepts_loss,
-                                              findings& found) {
+messages::result<exported_state> export_state(saved_state& state, versions::release version,
+                                              bool accepts_loss, findings& found) {
   const auto source_index = state.facts().index();
-  exporter to((source_index / rpc::export_index_step + 1) * rpc::export_index_step, accepts_loss,
-              found);
+  exporter to((source_index / rpc::export_index_step + 1) * rpc::export_index_step, version,
+              accepts_loss, found);
   catalog_export catalog(to);
+  virtual_ip_export virtual_ips(to);
   std::set<std::wstring> names;
   while (!state.at_end()) {
     refuse_merged_names(to, state, names);
     catalog.add_row(state);
+    virtual_ips.add_row(state);
     export_data_row(to, state);
     export_acl_row(to, state);
     export_mesh_row(to, state);
     if (const auto read = state.advance(); !read)
       return read.error();
   }
+  virtual_ips.finish();
   finish_ca(to);
   for (const auto& [key, text] :
        {std::pair("intention-format", "config-entry"), {"virtual-ips", "true"}})
@@ -248,7 +325,8 @@ messages::result<exported_state> export_state(saved_state& state, bool accepts_l
        {"kvs", "sessions", "prepared-queries", "config-entries", "acl-tokens", "acl-policies",
         "acl-roles", "connect-ca-roots", "connect-ca-builtin-serial"})
     to.add_index(table, to.index);
-  return exported_state{to.index, source_index, to.take_pieces(), std::move(catalog.voters)};
+  return exported_state{to.index, source_index, to.take_pieces(), std::move(catalog.voters),
+                        version};
 }
 
 }  // namespace troupe::agent::migrate

@@ -1,4 +1,4 @@
-// Converts troupe's state into the records of a Consul 1.14 snapshot.
+// Converts troupe's state into the records of a Consul snapshot.
 #pragma once
 
 #include <map>
@@ -11,6 +11,7 @@
 #include "deploy/agent/migrate/saved_state.hpp"
 #include "messages/ca/connect.pb.h"
 #include "messages/cluster/raft.pb.h"
+#include "messages/extensions/extension.hpp"
 
 namespace troupe::agent::migrate {
 
@@ -45,28 +46,40 @@ struct exported_state {
   std::uint64_t source_index = 0;
   std::vector<std::string> pieces;           // of state.bin
   std::vector<messages::RaftServer> voters;  // the servers that are healthy in the catalog
+  versions::release version = versions::tested;
 };
 
-// Reports what Consul cannot hold: as a warning if the loss is accepted, and else as a blocker.
-// What would widen access always blocks. Equal snapshots give equal bytes.
-messages::result<exported_state> export_state(saved_state& state, bool accepts_loss,
-                                              findings& found);
+// Of -consul-version. 1.14 stands for the tested release, and a later series for its first.
+messages::result<versions::release> parse_export_version(std::string_view text);
+
+// Reports what that version cannot hold: as a warning if the loss is accepted, and else as a
+// blocker. What would widen access always blocks. Equal snapshots give equal bytes.
+messages::result<exported_state> export_state(saved_state& state, versions::release version,
+                                              bool accepts_loss, findings& found);
 
 // What the parts of the conversion share.
 class exporter {
  public:
-  exporter(std::uint64_t export_index, bool accepts_loss, findings& found)
-      : index(export_index), accepts_loss_(accepts_loss), found_(found) {}
+  exporter(std::uint64_t export_index, versions::release target, bool accepts_loss, findings& found)
+      : index(export_index), version(target), accepts_loss_(accepts_loss), found_(found) {}
 
+  // `name` as for versions::find().
+  bool has(std::string_view type, std::string_view name) const {
+    return versions::since(type, name) <= version;
+  }
   // Reports each field that it leaves out.
   rpc::value encode(const rpc::Message& row, const std::string& subject);
   void add(record_type type, const rpc::value& record);
   void add_index(std::string_view name, std::uint64_t value);
-  void report_loss(const std::string& text, const std::string& subject);
-  void report_widening(const std::string& text, const std::string& subject);
+  // `needed` is the version that would keep it.
+  void report_loss(const std::string& text, const std::string& subject,
+                   versions::release needed = versions::never);
+  void report_widening(const std::string& text, const std::string& subject,
+                       versions::release needed = versions::never);
   std::vector<std::string> take_pieces();
 
   const std::uint64_t index;
+  const versions::release version;
   std::set<std::string> made_policies;
   std::vector<messages::CaRootSet> roots;
   messages::CaConfiguration ca;
@@ -81,5 +94,8 @@ class exporter {
 void export_acl_row(exporter& to, const saved_state& state);
 void export_mesh_row(exporter& to, const saved_state& state);
 void finish_ca(exporter& to);
+
+void drop_later_extensions(exporter& to, messages::extensions::extension_list& all,
+                           const std::string& subject);
 
 }  // namespace troupe::agent::migrate

@@ -22,12 +22,12 @@ namespace {
 const local_agent test_agent{"c1", "dc1", std::chrono::seconds{30}};
 
 template <class Request>
-exchange exchange_for(const Request& request) {
+exchange exchange_for(const Request& request, versions::release servers = versions::tested) {
   return {test_agent, std::make_unique<Request>(request),
-          *find_request_type(&typeid(Request))->is.response};
+          *find_request_type(&typeid(Request))->is.response, servers};
 }
 
-exchange::step reply(exchange& to, const exchange::step& last, const value& body) {
+exchange::step respond(exchange& to, const exchange::step& last, const value& body) {
   to.on_response(last.calls.at(0).key, std::make_shared<call_result>(to_bytes(body)));
   return to.run();
 }
@@ -89,7 +89,20 @@ TEST(consul_exchange, a_field_that_consul_lacks_is_refused_before_any_call) {
   service.mutable_proxy()->set_mutual_tls_mode("strict");
   const auto step = exchange_for(write).run();
   EXPECT_TRUE(step.calls.empty());
-  EXPECT_EQ(error_in(step), "cannot use the field MutualTLSMode: the servers run Consul");
+  EXPECT_EQ(error_in(step),
+            "cannot use the field MutualTLSMode: the servers run Consul 1.14.11, and it needs 1.16 "
+            "or later");
+  EXPECT_EQ(exchange_for(write, {1, 16}).run().calls.size(), 1);
+}
+
+TEST(consul_exchange, a_value_that_the_servers_lack_is_refused) {
+  m::Propose write;
+  auto& service = *write.mutable_command()->mutable_register_()->mutable_service();
+  service.mutable_proxy()->add_envoy_extensions()->set_name("builtin/ext-authz");
+  EXPECT_EQ(error_in(exchange_for(write, {1, 15, 4}).run()),
+            "cannot use the Name builtin/ext-authz: the servers run Consul 1.15.4, and it needs "
+            "1.16 or later");
+  EXPECT_EQ(exchange_for(write, {1, 16}).run().calls.size(), 1);
 }
 
 // Without the fields that cannot be sent.
@@ -135,7 +148,7 @@ TEST(consul_exchange, a_write_is_sent_once) {
   const auto first = calls.run();
   calls.end_wait();
   EXPECT_TRUE(calls.run().calls.empty());
-  const auto last = reply(calls, first, literal(false));
+  const auto last = respond(calls, first, literal(false));
   EXPECT_TRUE(last.calls.empty() && last.outcome && *last.outcome);
 }
 
@@ -143,9 +156,9 @@ TEST(consul_exchange, a_query_blocks_again_after_a_shared_call_has_timed_out) {
   m::KvGet get;
   get.mutable_options()->set_min_index(5);
   auto calls = exchange_for(get);
-  const auto again = reply(calls, calls.run(), one_key(5));
+  const auto again = respond(calls, calls.run(), one_key(5));
   EXPECT_EQ(again.calls.at(0).min_index, 5);
-  EXPECT_TRUE(reply(calls, again, one_key(6)).outcome);
+  EXPECT_TRUE(respond(calls, again, one_key(6)).outcome);
 }
 
 TEST(consul_exchange, a_wait_that_ends_before_a_shared_call_reads_at_once) {
@@ -156,7 +169,7 @@ TEST(consul_exchange, a_wait_that_ends_before_a_shared_call_reads_at_once) {
   calls.end_wait();
   const auto read = calls.run();
   EXPECT_EQ(read.calls.at(0).min_index, 0);
-  EXPECT_TRUE(reply(calls, read, one_key(5)).outcome);
+  EXPECT_TRUE(respond(calls, read, one_key(5)).outcome);
 }
 
 TEST(consul_exchange, a_response_that_is_too_stale_is_read_from_the_leader) {
@@ -165,22 +178,36 @@ TEST(consul_exchange, a_response_that_is_too_stale_is_read_from_the_leader) {
   get.mutable_options()->set_max_stale_ms(100);
   auto calls = exchange_for(get);
   EXPECT_TRUE(
-      reply(calls, calls.run(), one_key(5, 101)).calls.at(0).arguments["AllowStale"].is_zero());
+      respond(calls, calls.run(), one_key(5, 101)).calls.at(0).arguments["AllowStale"].is_zero());
 }
 
 TEST(consul_exchange, a_response_of_another_shape_is_not_an_empty_result) {
   auto calls = exchange_for(m::KvGet());
-  EXPECT_EQ(error_in(reply(calls, calls.run(), object({{"Index", 5}}))),
+  EXPECT_EQ(error_in(respond(calls, calls.run(), object({{"Index", 5}}))),
             "cannot read the Consul server's response: it lacks Entries");
+}
+
+TEST(consul_exchange, a_coded_row_tells_an_absent_member_from_a_nil_one) {
+  auto body = object({{"Index", 5}});
+  auto absent = exchange_for(m::ServicesQuery());
+  EXPECT_EQ(error_in(respond(absent, absent.run(), body)),
+            "cannot read the Consul server's response: it lacks Services");
+  body.keys.emplace_back("Services");
+  body.items.emplace_back();
+  auto nil = exchange_for(m::ServicesQuery());
+  const auto step = respond(nil, nil.run(), body);
+  EXPECT_TRUE(step.outcome && *step.outcome);
 }
 
 TEST(consul_exchange, a_local_token_of_another_datacenter_is_unknown) {
   for (const std::string source : {"dc1", "dc2"}) {
     auto calls = exchange_for(m::AclRightsQuery());
-    const auto step = reply(calls, calls.run(),
-                            object({{"Token", object({{"Local", true}})},
-                                    {"SourceDatacenter", source},
-                                    {"ResolvedByAgent", "s1"}}));
+    const auto step = respond(calls, calls.run(),
+                              object({{"Token", object({{"Local", true}})},
+                                      {"SourceDatacenter", source},
+                                      {"ExpandedPolicies", array(std::vector{object()})},
+                                      {"ExpandedRoles", array(std::vector{object()})},
+                                      {"ResolvedByAgent", "s1"}}));
     m::AclRights rights;
     ASSERT_TRUE(step.outcome && *step.outcome && rights.ParseFromString(**step.outcome));
     EXPECT_EQ(rights.known(), source == "dc1");
