@@ -140,8 +140,9 @@ class virtual_ip_export {
               rpc::object({{"IP", address_of(row->value)}, {"IsCounter", true}}));
     else if (key.starts_with(table::of_service("")))
       services_[name()].address = address_of(row->value);
-    else if (key.starts_with(table::all_given()))
-      messages::ensure(services_[name()].manual.ParseFromString(std::string(row->value)));
+    else if (key.starts_with(table::all_given()) &&
+             !services_[name()].manual.ParseFromString(std::string(row->value)))
+      to_.report_loss("These manual virtual IPs are damaged.", name());
   }
 
   void finish() {
