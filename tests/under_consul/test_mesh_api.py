@@ -158,9 +158,10 @@ def test_both_intention_apis(cluster, ours, theirs):
 
 
 def test_central_configuration_and_topology(cluster, ours, theirs):
+    tokens = {}
     for name, upstreams in (("shop", [{"DestinationName": "cart", "LocalBindPort": 1}]), ("cart", [])):
         sidecar = {"Proxy": {"Upstreams": upstreams}, "Checks": [{"TTL": "1h"}]}
-        token = cluster.token(f'service_prefix "{name}" {{ policy = "write" }}')
+        token = tokens[name] = cluster.token(f'service_prefix "{name}" {{ policy = "write" }}')
         ours.api("PUT", "agent/service/register", {"Name": name, "Port": 2, "Connect": {"SidecarService": sidecar}}, token)
 
     def protocols():
@@ -168,7 +169,12 @@ def test_central_configuration_and_topology(cluster, ours, theirs):
         return [each.get("Config", {}).get("protocol") for each in (proxy, *proxy["Upstreams"])]
 
     entry(theirs, "service-defaults", "cart", Protocol="grpc")
-    eventually(lambda: protocols() == [None, "grpc"], "the protocol of an upstream that the token may not read")
+    eventually(lambda: protocols() == [None, "tcp"] and 'upstream "cart"' in ours.log_text(), "a warning that the token may not read it")
+    (policy,) = (
+        ours.api("GET", f"acl/policy/{each['ID']}") for each in ours.api("GET", "acl/token/self", token=tokens["shop"])["Policies"]
+    )
+    ours.api("PUT", f"acl/policy/{policy['ID']}", policy | {"Rules": policy["Rules"] + ' service "cart" { policy = "read" }'})
+    eventually(lambda: protocols() == [None, "grpc"], "the protocol, once the token may read it")
     entry(theirs, "service-defaults", "shop", Protocol="http")
     eventually(lambda: protocols() == ["http", "grpc"], "its own protocol")
 
