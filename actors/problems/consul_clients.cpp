@@ -43,12 +43,12 @@ void consul_clients::review(const m::Members& members) {
     const bool is_seen = seen != by_address_.end();
     // Consul closes idle connections, and every changed verdict costs the leader a round.
     const bool was_served = before.contains(node) && before.at(node).empty();
-    if (is_seen && seen->second.is_connected)
+    const bool is_rejected = is_seen && seen->second.rejections > 0;
+    if ((is_seen && seen->second.is_connected) || (was_served && !servers.empty() && !is_rejected))
       verdicts_[node] = "";
-    else if (is_seen && seen->second.rejections >= servers.size() && clients.count(address) == 1)
+    else if (is_rejected && seen->second.rejections >= servers.size() &&
+             clients.count(address) == 1)
       verdicts_[node] = seen->second.rejection;
-    else if (was_served && !servers.empty() && !(is_seen && seen->second.rejections > 0))
-      verdicts_[node] = "";
   }
 }
 

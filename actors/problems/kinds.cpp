@@ -100,7 +100,8 @@ constexpr kind kinds[] = {
     {"agent_rejected", catalog, no_instances,
      "Switch it to troupe, or set serve_consul on the servers and fix the cause that is shown. See "
      "migration.md#leave-hosts-on-consul."},
-    {"consul_client", catalog, "Those requests fail",
+    {"consul_client", catalog,
+     "Those requests fail, and streamed health results are empty or outdated",
      "Send them to a troupe agent, or switch this one to troupe. See "
      "migration.md#leave-hosts-on-consul."},
     condition_kinds::slow_disk,

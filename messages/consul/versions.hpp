@@ -12,7 +12,7 @@
 
 namespace troupe::messages {
 
-class KnownServers;
+class KnownServers;  // NOLINT(readability-identifier-naming)
 
 namespace consul_versions {
 

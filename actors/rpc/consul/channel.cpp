@@ -9,7 +9,6 @@
 
 #include "actors/rpc/consul/connection.hpp"
 #include "actors/rpc/consul/dial.hpp"
-#include "actors/rpc/consul/inbound/inbound_channel.hpp"
 #include "actors/rpc/consul/server_standing.hpp"
 #include "actors/rpc/consul/transfers.hpp"
 #include "actors/rpc/query_time.hpp"
@@ -391,11 +390,6 @@ class consul_protocol final : public link::foreign_protocol {
         home, std::move(agent), transfer_server{needs.plan(), uses_tls_}, needs.has_troupe_server);
     state->start(std::move(stream));
     return std::make_unique<consul_channel>(std::move(state), needs.server);
-  }
-
-  std::unique_ptr<link::link_channel> accept(
-      io_thread& home, std::unique_ptr<net::byte_stream> stream) const override {
-    return make_inbound_channel(home, std::move(stream));
   }
 
  private:

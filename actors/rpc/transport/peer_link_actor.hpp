@@ -47,9 +47,6 @@ class foreign_protocol {
                     std::function<void(messages::result<connected>)> done) const = 0;
   virtual std::unique_ptr<link_channel> open(io_thread& home, const peer_link_needs& link,
                                              std::unique_ptr<net::byte_stream> stream) const = 0;
-  // For a connection that such a server has made.
-  virtual std::unique_ptr<link_channel> accept(io_thread& home,
-                                               std::unique_ptr<net::byte_stream> stream) const = 0;
 };
 
 struct link_options {

@@ -12,13 +12,13 @@
 namespace troupe::actors::consul {
 
 struct inbound_options {
-  std::shared_ptr<consul_callers> callers = std::make_shared<consul_callers>();
-  trust_source trust = [] { return tls_trust(); };
+  std::shared_ptr<consul_callers> callers;
+  trust_source trust;
 };
 
 std::unique_ptr<link::link_channel> make_inbound_channel(io_thread& home,
                                                          std::unique_ptr<net::byte_stream> stream,
-                                                         const link::consul_opening& opening = {},
-                                                         const inbound_options& options = {});
+                                                         const link::consul_opening& opening,
+                                                         const inbound_options& options);
 
 }  // namespace troupe::actors::consul

@@ -3,13 +3,12 @@
 #include <utility>
 
 #include <boost/algorithm/string/case_conv.hpp>
-#include <fmt/format.h>
 
+#include "actors/acl/consul_policies.hpp"
 #include "deploy/agent/migrate/export/exporter.hpp"
 #include "messages/acl/built_in.hpp"
 #include "messages/acl/rules.hpp"
 #include "messages/go_compat/go_duration.hpp"
-#include "messages/text/hex.hpp"
 #include "storage/acl/acl_rows.hpp"
 #include "storage/acl/tables.hpp"
 
@@ -31,26 +30,6 @@ bool has_capitalized_level(const std::string& text) {
   return false;
 }
 
-// An intention rule directly precedes the service rule of its block, if that has one.
-std::string canonical_rules(const std::vector<acl::rule>& rules) {
-  std::string text;
-  for (auto each = rules.begin(); each != rules.end(); ++each) {
-    if (each->of == acl::resource::identity)
-      continue;
-    text += acl::to_text(*each);
-    if (each->of == acl::resource::intention) {
-      const auto next = std::next(each);
-      const bool has_policy = next != rules.end() && next->of == acl::resource::service &&
-                              next->name == each->name && next->for_prefix == each->for_prefix;
-      text.insert(text.size() - 1,
-                  fmt::format(R"(policy = "{}" )",
-                              acl::name_of(has_policy ? (++each)->allowed : acl::access::deny)));
-    }
-    text += '\n';
-  }
-  return text;
-}
-
 // Consul caches by the hash, so it must follow the content.
 template <class Row>
 void add_hashed(exporter& to, record_type type, Row row, const std::string& subject) {
@@ -66,7 +45,7 @@ void export_policy(exporter& to, messages::AclPolicy policy) {
         "Consul would read these policies differently, so their rules are rewritten, without "
         "comments.",
         subject);
-    policy.set_rules(canonical_rules(parsed.rules));
+    policy.set_rules(actors::tokens::canonical_rules(parsed.rules));
   }
   add_hashed(to, record_type::policy, std::move(policy), subject);
 }
@@ -78,9 +57,7 @@ std::string policy_for(exporter& to, const messages::AclTemplatedPolicy& link,
   policy.set_description("Made from the templated policy " + link.template_name());
   policy.set_rules(acl::rules_of(from, link.template_variables().name()));
   *policy.mutable_datacenters() = link.datacenters();
-  auto id = messages::to_hex(storage::hash_of(policy)).substr(0, 32);
-  for (const std::size_t at : {8, 13, 18, 23})
-    id.insert(at, "-");
+  auto id = actors::tokens::policy_id_from_content(policy);
   policy.set_id(id);
   policy.set_name("template-" + id);
   policy.set_create_index(to.index);
