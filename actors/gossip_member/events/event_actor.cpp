@@ -24,6 +24,7 @@
 #include "actors/runtime/isolated_request.hpp"
 #include "actors/telemetry/log.hpp"
 #include "messages/agent/remote_exec.hpp"
+#include "messages/gossip/migration_event.hpp"
 #include "messages/limit_reached.hpp"
 #include "messages/limits.hpp"
 
@@ -154,8 +155,17 @@ class event_state : public actor_state<event_actor> {
     if (settings_.run_job && event.name() == messages::remote_exec::event_name &&
         !kept_.has(event.id()))
       settings_.run_job(event.payload());
+    if (event.name() == messages::migration_event && node_.leads == nullptr)
+      follow_migration(event.payload() == messages::migration_begins);
     for (const auto id : kept_.add(std::move(event)))
       answer(id);
+  }
+
+  void follow_migration(bool is_under_way) {
+    if (!is_under_way)
+      return node_.migration->end();
+    node_.migration->begin();
+    log::info("events: the servers are about to change programs; holding API requests meanwhile");
   }
 
   struct waiter {

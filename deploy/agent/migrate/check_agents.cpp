@@ -59,7 +59,7 @@ void check_token_replication(const api_client& client, const std::string& datace
                       "Token replication was not checked: " +
                           (response ? "the response has no status" : response.error().detail),
                       "Run the check again when these datacenters respond. Their troupe servers "
-                      "need -serve-consul-wan."},
+                      "need -serve-consul."},
                      datacenter);
   if (!bool_at(status, "Enabled"))
     return;  // a primary
@@ -209,9 +209,10 @@ void check_members(const api_client& client, std::set<std::string> expected, fin
 void check_configuration(const messages::result<agent_config>& config,
                          const std::string& datacenter, findings& found) {
   if (!config)
-    return found.add({severity::blocker, "configuration", config.error().detail,
-                      "Correct it and check again. Put settings that the agent gets as flags into "
-                      "one more -config-file."});
+    return found.add(
+        {severity::blocker, "configuration", config.error().detail,
+         "Correct it and check again. Put settings that the agent gets as flags into "
+         "one more -config-file, or use the -dry-run of `migrate switch` or `migrate servers`."});
   if (!datacenter.empty() && config->datacenter != datacenter)
     found.add({severity::warning, "configuration",
                fmt::format("These files are for datacenter {}, but {} was checked.",

@@ -158,7 +158,7 @@ void check_record(const saved_state& state, catalog_summary& catalog, findings& 
     ++catalog.instances[service->service()];
   }
   if (const auto check = state.row<storage::check_table>()) {
-    check_health_check(*check, found);
+    check_health_check(*check, severity::warning, found);
     if (check->check_id() == "serfHealth" && check->status() == "passing")
       catalog.agents.insert(check->node());
   }
@@ -185,11 +185,12 @@ void check_record(const saved_state& state, catalog_summary& catalog, findings& 
 
 }  // namespace
 
-void check_health_check(const messages::HealthCheck& check, findings& found) {
+void check_health_check(const messages::HealthCheck& check, severity unsupported, findings& found) {
   const auto subject = check.node() + "/" + check.check_id();
   if (check.type() == "os_service")
-    found.add({severity::blocker, "checks", "os_service checks are not supported.",
-               "Use a script check, such as `systemctl is-active NAME`."},
+    found.add({unsupported, "checks", "troupe's agent does not run os_service checks.",
+               "Leave that host on Consul, or use a script check, such as `systemctl is-active "
+               "NAME`."},
               subject);
   if (check.type() == "script" || check.type() == "docker")
     found.add({severity::note, "checks",

@@ -273,7 +273,7 @@ class host_check {
     check.set_node(node_);
     check.set_check_id(definition.id());
     check.set_type(std::string(actors::check_type_name(definition)));
-    check_health_check(check, found_);
+    check_health_check(check, severity::blocker, found_);
     check_token(with_fallbacks(file->kept.token()), "node",
                 definition.service_id().empty() ? node_ : "", "check " + definition.id());
     return {};

@@ -11,9 +11,12 @@
 
 #include "deploy/agent/migrate/check_consul.hpp"
 #include "deploy/agent/migrate/export/exporter.hpp"
+#include "deploy/agent/migrate/members.hpp"
+#include "deploy/agent/node/consul_state.hpp"
 #include "deploy/agent/node/preflight.hpp"
 #include "gateway/cli/json_text.hpp"
 #include "messages/cluster/consul_member.hpp"
+#include "storage/catalog/tables.hpp"
 
 namespace troupe::agent::migrate {
 
@@ -25,7 +28,7 @@ namespace cli = gateway::cli;
 struct agent_programs {
   std::vector<std::string> consul;
   std::vector<std::string> troupe;
-  std::vector<std::string> closed_to_consul;  // troupe servers without serve_consul_wan
+  std::vector<std::string> closed_to_consul;  // troupe servers without serve_consul
   versions::release oldest_consul = versions::never;
 
   void add(const messages::Member& member) {
@@ -77,34 +80,29 @@ class step_check {
   bool moves() const { return report_.servers_are_consul || options_.goes_back; }
   bool is_primary() const { return primary_.empty() || primary_ == report_.datacenter; }
 
-  std::vector<messages::Member> live_members(cli::api_client::parameters pool) {
-    const auto response =
-        ctx_.client.quiet().expect<cli::object_list>("GET", "/v1/agent/members", std::move(pool));
-    if (!response)
+  std::vector<messages::Member> live_members(bool is_wan) {
+    auto members = read_members(ctx_.client, is_wan);
+    if (!members) {
       found_.add({severity::unchecked, "members",
-                  "The agents' programs were not checked: " + response.error().detail,
+                  "The agents' programs were not checked: " + members.error().detail,
                   "Use a token with node:read on all nodes."});
-    std::vector<messages::Member> members;
-    for (const auto& each : response ? response->value : cli::object_list()) {
-      if (cli::number_at(each, "Status") != "1")
-        continue;
-      auto& member = members.emplace_back();
-      member.set_name(cli::text_at(each, "Name"));
-      for (const auto tags = cli::object_at(each, "Tags"); const auto& tag : tags)
-        (*member.mutable_tags())[std::string(tag.key())] = cli::text_at(tags, tag.key());
+      return {};
     }
-    return members;
+    std::erase_if(*members,
+                  [](const auto& each) { return each.status() != messages::Member::ALIVE; });
+    return *std::move(members);
   }
 
   void read_programs() {
     if (!report_.is_local || report_.datacenter.empty())
       return;
-    for (const auto& member : live_members({}))
+    for (const auto& member : live_members(false))
       (messages::tag_of(member, "role") == "consul" ? servers_ : clients_).add(member);
-    for (const auto& member :
-         is_server_ ? live_members({{"wan", "1"}}) : std::vector<messages::Member>())
+    for (const auto& member : is_server_ ? live_members(true) : std::vector<messages::Member>())
       others_[messages::tag_of(member, "dc")].add(member);
-    servers_.closed_to_consul = others_[report_.datacenter].closed_to_consul;
+    // Up to 0.13.0, only the WAN pool has the tag.
+    if (others_.contains(report_.datacenter))
+      servers_.closed_to_consul = others_[report_.datacenter].closed_to_consul;
     others_.erase(report_.datacenter);
     found_.stage = {fmt::format("Clients of {}: {}", report_.datacenter, clients_.text()),
                     fmt::format("Servers of {}: {}", report_.datacenter, servers_.text())};
@@ -139,18 +137,44 @@ class step_check {
     report_.has_snapshot = nodes.has_value();
     if (nodes)
       return *std::move(nodes);
-    found_.add({severity::unchecked, "snapshot",
-                "The catalog, config entries, ACLs, peerings and the CA were not checked: " +
-                    nodes.error().detail,
-                "Run the check again with a management token, while the servers have a leader. "
-                "After a server has joined or left, Consul needs one more write."});
+    found_.add(
+        {severity::unchecked, "snapshot",
+         "The catalog, config entries, ACLs, peerings and the CA were not checked: " +
+             nodes.error().detail,
+         "Run the check again with a management token, while the servers have a leader. "
+         "After a server has joined or left, Consul needs one more write, such as of any key."});
     return {};
+  }
+
+  messages::result<void> check_consul_clients(saved_state& state) {
+    const std::set<std::string> clients(clients_.consul.begin(), clients_.consul.end());
+    for (const auto& name : clients)
+      found_.add({severity::warning, "clients",
+                  "These clients still run Consul. troupe's servers serve them with serve_consul, "
+                  "without the mesh and without streaming. With streaming on, their blocking and "
+                  "cached health reads return empty or outdated results.",
+                  "Switch them with `troupe migrate switch`, or set use_streaming_backend = false "
+                  "on those that stay."},
+                 name);
+    auto read = clients.empty() ? messages::result<void>() : state.rewind();
+    for (; read && !state.at_end(); read = state.advance()) {
+      if (const auto service = state.row<storage::service_table>();
+          service && clients.contains(service->node()) &&
+          (!service->kind().empty() || service->connect().native()))
+        found_.add({severity::blocker, "clients",
+                    "These are part of the mesh, on clients that still run Consul.",
+                    "Switch their hosts before the servers, with `troupe migrate switch`."},
+                   service->node() + "/" + service->id());
+    }
+    return read;
   }
 
   messages::result<std::set<std::string>> check_forward(saved_state& state) {
     auto nodes = check_stored_data(state, found_);
+    if (const auto checked = nodes ? check_consul_clients(state) : nodes.error(); !checked)
+      return checked.error();
     const auto version = servers_.oldest_consul;
-    if (!nodes || version < versions::oldest || version == versions::never)
+    if (version < versions::oldest || version == versions::never)
       return nodes;
     const auto checked = check_way_back(state, version, found_);
     return checked ? nodes : checked.error();
@@ -214,10 +238,11 @@ class step_check {
           {report_.servers_are_consul && options_.paths.empty() ? severity::blocker
                                                                 : severity::warning,
            "servers",
-           fmt::format(
-               "Only {} of {} expected servers are alive. One that has left Raft is not stopped.",
-               live, expected),
-           "Start the others. If they are gone, lower bootstrap_expect, and give -config-dir."});
+           fmt::format("Only {} of {} expected servers are alive. The move cannot stop the others.",
+                       live, expected),
+           "Start the others. If they are gone for good, give -force to `migrate servers`; by "
+           "hand, "
+           "lower bootstrap_expect, and give -config-dir."});
   }
 
   void check_federation() {
@@ -225,7 +250,7 @@ class step_check {
       for (const auto& name : servers.closed_to_consul)
         found_.add({severity::blocker, "datacenters",
                     "These troupe servers refuse the Consul servers of other datacenters.",
-                    "Restart them with -serve-consul-wan, one at a time."},
+                    "Restart them with -serve-consul, one at a time."},
                    name);
     };
     const bool has_consul = !datacenters_on(&agent_programs::consul).empty();
@@ -237,6 +262,13 @@ class step_check {
     }
     if (has_consul && !moves())
       require_open(servers_);
+    if (!report_.servers_are_consul && !moves() && !clients_.consul.empty() &&
+        !servers_.troupe.empty() && servers_.closed_to_consul.size() >= servers_.troupe.size())
+      for (const auto& name : clients_.consul)
+        found_.add({severity::blocker, "clients", "The servers reject these Consul clients.",
+                    "Switch them with `troupe migrate switch -force`, or set serve_consul on the "
+                    "servers."},
+                   name);
     if (report_.servers_are_consul ? has_consul
                                    : moves() && !datacenters_on(&agent_programs::troupe).empty())
       found_.add({severity::warning, "datacenters",
@@ -300,7 +332,7 @@ class step_check {
                   "The data directory has the state of an earlier troupe server, which would "
                   "ignore the snapshot.",
                   "Move log, state, state.trusted, snapshots and cluster-id out of " + path + "."});
-    if (!report_.servers_are_consul && has("raft/raft.db"))
+    if (!report_.servers_are_consul && !consul_log_stamp(path).empty())
       found_.add({severity::blocker, "data-dir",
                   "The data directory has the state of an earlier Consul server.",
                   "Move raft out of " + path + "."});
@@ -323,17 +355,11 @@ class step_check {
   }
 
   std::string next_step() {
-    constexpr std::size_t names_shown = 10;
     const auto on_consul = datacenters_on(&agent_programs::consul);
-    if (auto names = clients_.consul; !names.empty() && (report_.servers_are_consul || !moves())) {
-      names.resize(std::min(names.size(), names_shown));
-      return fmt::format(
-          "switch the clients that still run Consul, such as {}. Run `troupe migrate check "
-          "-config-dir=DIR` on each.",
-          fmt::join(names, ", "));
-    }
     if (!is_server_)
-      return "run this check on a server.";
+      return report_.agent_is_consul
+                 ? "run `troupe migrate switch` here, or this check on a server."
+                 : "run this check on a server.";
     if (!moves() && is_replication_stopped())
       return fmt::format(
           "if the servers of {0} have switched and passed `migrate verify`, run `troupe operator "
@@ -350,7 +376,10 @@ class step_check {
         !others_[primary_].troupe.empty())
       return fmt::format("move the primary datacenter {} back first.", primary_);
     report_.servers_are_next = true;
-    return "on the leader, run `troupe migrate save FILE`. " + after_save();
+    return fmt::format(
+        "run `troupe migrate servers -run='ssh root@$2'{}`.\nWithout systemd, run `troupe migrate "
+        "save FILE` on the leader. {}",
+        report_.servers_are_consul ? "" : " -to=consul", after_save());
   }
 
   std::string after_save() const {
@@ -368,10 +397,11 @@ class step_check {
         "Then copy FILE to each server, and run there, with the agent's usual flags:";
     if (report_.servers_are_consul)
       return fmt::format("{}\n  troupe agent -bootstrap-snapshot=FILE{}", intro,
-                         others_.empty() ? "" : " -serve-consul-wan");
+                         others_.empty() && clients_.consul.empty() ? "" : " -serve-consul");
     return fmt::format(
-        "{}\n  troupe migrate export -consul-version=1.14 -data-dir={}{} FILE\n  consul agent",
-        intro, directory, options_.accepts_loss ? " -accept-loss" : "");
+        "{}\n  troupe migrate export -consul-version={} -data-dir={}{} FILE\n  consul agent", intro,
+        options_.consul_version.empty() ? "1.14" : options_.consul_version, directory,
+        options_.accepts_loss ? " -accept-loss" : "");
   }
 
   const cli::command_context& ctx_;

@@ -18,9 +18,12 @@
 #include "deploy/agent/commands/snapshot_source.hpp"
 #include "deploy/agent/migrate/fence_core.hpp"
 #include "deploy/agent/migrate/findings.hpp"
+#include "deploy/agent/migrate/responses.hpp"
+#include "deploy/agent/node/consul_state.hpp"
 #include "gateway/cli/attention.hpp"
 #include "gateway/cli/commands/system_program.hpp"
 #include "gateway/cli/json_text.hpp"
+#include "messages/gossip/migration_event.hpp"
 #include "messages/network/host_port.hpp"
 #include "storage/consul_snapshot/verify.hpp"
 #include "storage/data_dir/data_directory.hpp"
@@ -35,7 +38,8 @@ using messages::failure;
 using messages::result;
 
 // Only a refused connection shows that a server has stopped: a silent one may be cut off.
-result<bool> is_listening(const std::string& name, const std::string& address) {
+result<bool> is_listening(const std::string& name, const std::string& address,
+                          std::chrono::milliseconds timeout = std::chrono::seconds{3}) {
   namespace asio = boost::asio;
   const auto parts = messages::cut_port(address);
   boost::system::error_code error;
@@ -43,7 +47,7 @@ result<bool> is_listening(const std::string& name, const std::string& address) {
   if (asio::io_context io; !error) {
     actors::link::connect_from(io, {},
                                {ip, messages::parse_port(parts.port.value_or("")).value_or(0)},
-                               std::chrono::seconds{3}, [&](const auto& why, auto) {
+                               timeout, [&](const auto& why, auto) {
                                  error = why;
                                  io.stop();
                                });
@@ -53,8 +57,8 @@ result<bool> is_listening(const std::string& name, const std::string& address) {
     return error != asio::error::connection_refused;
   return failure{
       errc::unavailable,
-      fmt::format("cannot tell whether the server {} at {} runs: {}. Stop only its process, not "
-                  "its host. If it is gone for good, remove it with `troupe force-leave`",
+      fmt::format("cannot tell whether the server {} at {} runs: {}. If its address ends with "
+                  "it, give -stop. If it is gone for good, remove it with `troupe force-leave`",
                   name, address,
                   error == asio::error::operation_aborted ? "no response" : error.message())};
 }
@@ -78,6 +82,9 @@ class final_save {
     if (done)
       return storage::sync_directory(folder());
     ::unlink(unfinished_.c_str());
+    ::unlink(responses_beside(options_.file).c_str());
+    if (options_.stop)  // its caller starts them
+      return done;
     return failure{
         done.error().code,
         done.error().detail + (has_begun ? "\nNothing is lost. Start the stopped servers with the "
@@ -136,10 +143,18 @@ class final_save {
     return {};
   }
 
+  // A container's address may end with it. Then the success of -stop has to do.
+  result<bool> is_running(const std::string& name) {
+    if (!killed_.contains(name))
+      return is_listening(name, addresses_[name]);
+    const auto runs = is_listening(name, addresses_[name], std::chrono::milliseconds{300});
+    return runs && *runs;
+  }
+
   result<void> probe_followers() {
     view_.running.clear();
     for (const auto& [name, address] : addresses_) {
-      const auto runs = name == leader_ ? false : is_listening(name, address);
+      const auto runs = name == leader_ ? false : is_running(name);
       if (!runs)
         return runs.error();
       if (*runs)
@@ -182,6 +197,9 @@ class final_save {
     if (!std::ofstream(unfinished_) || ::unlink(unfinished_.c_str()) != 0)
       return storage::file_failure(errno, "writing", options_.file);
     done = options_.check();
+    done = done ? refuse_endangered_locks() : done;
+    if (done)
+      record_responses();
     done = done ? observe() : done;
     const auto own = done ? is_listening(leader_, addresses_[leader_]) : done.error();
     if (!own)
@@ -194,8 +212,44 @@ class final_save {
     if (!done)
       return done;
     core_.emplace(view_);
-    ctx_.out("If this is interrupted, nothing is lost: start the stopped servers again.\n");
+    if (const auto sent = announce_migration(fresh_, true); !sent)
+      ctx_.err("Warning: the clients will hold requests only for their rpc_hold_timeout: " +
+               sent.error().detail + "\n");
+    cli::pause_for(std::chrono::seconds{1});  // the servers must gossip that before they stop
+    if (!options_.stop)
+      ctx_.out("If this is interrupted, nothing is lost: start the stopped servers again.\n");
     return {};
+  }
+
+  // Between two prompts, the leader has time to declare a follower failed.
+  result<void> refuse_endangered_locks() const {
+    if (options_.stop || !options_.stop_command.empty() || options_.accepts_lost_locks)
+      return {};
+    const auto sessions = fresh_.expect<cli::object_list>("GET", "/v1/session/list");
+    if (!sessions)
+      return sessions.error();
+    for (const auto& each : sessions->value) {
+      const auto node = cli::text_at(each, "Node");
+      if (node != leader_ && addresses_.contains(node) &&
+          std::ranges::count(cli::strings_in(each, "NodeChecks"), "serfHealth") > 0)
+        return failure{errc::conflict,
+                       fmt::format("the server {} has sessions, which would end while the servers "
+                                   "are stopped by hand. Use `troupe migrate servers` or -stop, or "
+                                   "give -force",
+                                   node)};
+    }
+    return {};
+  }
+
+  // Before the servers stop, since a large catalog takes long.
+  void record_responses() const {
+    const auto responses = read_responses(stale_);
+    const auto written = responses ? storage::write_durably(responses_beside(options_.file),
+                                                            boost::json::serialize(*responses))
+                                   : responses.error();
+    if (!written)
+      ctx_.err("Warning: `migrate verify` will have no responses to compare: " +
+               written.error().detail + "\n");
   }
 
   // A firewall can refuse connections too.
@@ -220,6 +274,8 @@ class final_save {
   result<void> poll(const std::function<result<bool>()>& is_done) const {
     for (const auto deadline = actors::steady_now() + options_.timeout;
          actors::steady_now() < deadline;) {
+      if (options_.is_abandoned && options_.is_abandoned())
+        return failure{errc::failed, "the move was interrupted"};
       if (const auto done = is_done(); !done || *done)
         return done ? result<void>() : done.error();
       cli::pause_for(std::chrono::milliseconds{50});
@@ -233,17 +289,21 @@ class final_save {
     if (!requested_.insert(name).second)
       return {};
     const std::string host(messages::cut_port(addresses_[name]).host);
-    if (options_.stop_command.empty()) {
+    if (options_.stop_command.empty() && !options_.stop) {
       ctx_.out(fmt::format("Stop the server {} at {} now, with SIGKILL. Waiting...\n", name, host));
       return {};
     }
     ctx_.out(fmt::format("Stopping the server {} at {}\n", name, host));
+    if (options_.stop)
+      return options_.stop(name);
     const auto seconds =
         std::to_string(std::chrono::ceil<std::chrono::seconds>(options_.timeout).count());
     const auto ran = cli::program_output({"/usr/bin/timeout", "--foreground", seconds, "/bin/sh",
                                           "-c", options_.stop_command, "sh", name, host});
-    if (ran)
+    if (ran) {
+      killed_.insert(name);
       return {};
+    }
     const auto& why = ran.error().detail;
     return failure{errc::failed,
                    "-stop has failed or timed out for " + name + why.substr(why.find(": "))};
@@ -290,8 +350,12 @@ class final_save {
   result<void> write_candidate() const {
     const auto written = actors::snapshots::write_and_verify(unfinished_, [&](int into) {
       constexpr std::size_t chunk_bytes = std::size_t{1} << 30;
-      ssize_t sent = 1;
-      for (off_t offset = 0; sent > 0;)
+      std::string head(gzip_header_bytes, '\0');
+      const bool has_head =
+          ::pread(candidate_->descriptor(), head.data(), head.size(), 0) == std::ssize(head) &&
+          storage::write_all(into, is_troupe() ? head : mark_as_final(head, actors::unix_now_ns()));
+      ssize_t sent = has_head ? 1 : -1;
+      for (off_t offset = gzip_header_bytes; sent > 0;)
         sent = ::sendfile(into, candidate_->descriptor(), &offset, chunk_bytes);
       return sent == 0 ? result<void>() : storage::file_failure(errno, "writing", options_.file);
     });
@@ -300,7 +364,7 @@ class final_save {
 
   result<bool> has_leader_stopped() {
     auto done = request_stop(leader_);
-    const auto runs = done ? is_listening(leader_, addresses_[leader_]) : done.error();
+    const auto runs = done ? is_running(leader_) : done.error();
     done = runs ? probe_followers() : runs.error();
     const auto step = done ? core_->next(view_) : done.error();
     return step ? result<bool>(!*runs) : step.error();
@@ -315,12 +379,13 @@ class final_save {
       return poll([this] { return has_leader_stopped(); });
     // A single voter commits on its own, so only its files show what it did last.
     const std::filesystem::path directory = self_text("DebugConfig", "DataDir");
-    const auto log = directory / (is_troupe() ? "log/end" : "raft/raft.db");
-    if (!directory.is_absolute() || !std::ifstream(log) || !is_own_host())
+    const bool is_readable = is_troupe() ? std::ifstream(directory / "log/end").is_open()
+                                         : !consul_log_stamp(directory).empty();
+    if (!directory.is_absolute() || !is_readable || !is_own_host())
       return failure{errc::bad_request,
                      "for a single server, run the command on its host, as a user who can read " +
-                         log.string() + ", or add a second server first"};
-    return is_troupe() ? save_single_troupe(directory) : save_single_consul(log);
+                         directory.string() + ", or add a second server first"};
+    return is_troupe() ? save_single_troupe(directory) : save_single_consul(directory);
   }
 
   bool is_own_host() const {
@@ -345,13 +410,7 @@ class final_save {
     return saved ? result<void>() : saved.error();
   }
 
-  // Each transaction of the log's database changes one of its first two pages.
-  static std::string log_version(const std::filesystem::path& log) {
-    std::string pages(2 * static_cast<std::size_t>(::getpagesize()), '\0');
-    return std::ifstream(log).read(pages.data(), std::ssize(pages)) ? pages : std::string();
-  }
-
-  result<void> save_single_consul(const std::filesystem::path& log) {
+  result<void> save_single_consul(const std::filesystem::path& directory) {
     constexpr int busy_attempts_max = 8;
     const failure busy{errc::conflict,
                        "a single Consul server commits on its own, and has done so after the "
@@ -361,7 +420,7 @@ class final_save {
     return poll([&]() -> result<bool> {
       if (!version.empty()) {
         auto stopped = has_leader_stopped();
-        if (!stopped || log_version(log) == version)
+        if (!stopped || consul_log_stamp(directory) == version)
           return stopped;
         if (*stopped)
           return busy;
@@ -370,7 +429,7 @@ class final_save {
       const auto committed = raft_number("commit_index");
       // With steady writers, this fails before the server is stopped.
       cli::pause_for(std::chrono::milliseconds{500});
-      version = log_version(log);
+      version = consul_log_stamp(directory);
       // It also waits for an append that is under way.
       if (const auto confirmed = saved ? confirm_leadership() : saved.error(); !confirmed)
         return confirmed.error();
@@ -394,12 +453,23 @@ class final_save {
   std::string reported_leader_;
   std::map<std::string, std::string> addresses_;  // by node name
   std::set<std::string> requested_;
+  std::set<std::string> killed_;  // -stop has succeeded
   std::string last_requested_;
   fence_view view_;
   std::optional<fence_core> core_;
 };
 
 }  // namespace
+
+result<void> announce_migration(cli::api_client client, bool is_under_way) {
+  cli::attention limit;
+  limit.wait_at_most(std::chrono::seconds{5});
+  client.mind(&limit);
+  const auto fired = client.expect<cli::raw_body>(
+      "PUT", fmt::format("/v1/event/fire/{}", messages::migration_event), {},
+      is_under_way ? messages::migration_begins : "end");
+  return fired ? result<void>() : fired.error();
+}
 
 result<void> save_final_snapshot(const cli::command_context& ctx, const save_options& options) {
   // An earlier file could be taken for the result of a run that has failed.

@@ -14,11 +14,18 @@ struct save_options {
   std::string stop_command;  // empty: the operator stops the servers
   std::chrono::nanoseconds timeout = std::chrono::minutes{10};  // for each step
   std::function<messages::result<void>()> check;                // before any server stops
+  // In place of stop_command. It may return before that server has stopped.
+  std::function<messages::result<void>(const std::string& node)> stop;
+  std::function<bool()> is_abandoned;  // unset: never
+  bool accepts_lost_locks = false;
 };
 
 // The client names the leader's agent. On success all servers have stopped, and the file has every
-// acknowledged write. After a failure there is no file.
+// acknowledged write. After a failure there is no file. Its responses_beside() are for `verify`.
 messages::result<void> save_final_snapshot(const gateway::cli::command_context& ctx,
                                            const save_options& options);
+
+// Tells troupe's clients to hold their requests while the servers are away, or no longer to.
+messages::result<void> announce_migration(gateway::cli::api_client client, bool is_under_way);
 
 }  // namespace troupe::agent::migrate

@@ -24,6 +24,16 @@ void findings::add_warnings(const findings& others, const finding& as) {
     all_[{severity::warning, as.topic, as.text + what.text, as.remedy}] = of;
 }
 
+void findings::drop_notes() {
+  std::erase_if(all_, [](const auto& each) { return each.first.level == severity::note; });
+}
+
+bool findings::blocks(const std::string& topic) const {
+  return std::ranges::any_of(all_, [&](const auto& each) {
+    return each.first.level == severity::blocker && each.first.topic == topic;
+  });
+}
+
 bool findings::is_ready() const {
   return all_.empty() || all_.begin()->first.level > severity::unchecked;
 }
@@ -102,7 +112,8 @@ void findings::print_for_host(const findings& datacenter, const std::vector<std:
                          std::filesystem::is_directory(path, ignored) ? "dir" : "file",
                          boost::algorithm::replace_all_copy(path, "'", R"('\'')"));
   with.out(
-      fmt::format("\nAs the agent's user, with its PID and its other flags:\n"
+      fmt::format("\nRun `troupe migrate switch` as root. Without systemd, as the agent's user, "
+                  "with its PID and its other flags:\n"
                   "  Switch:   kill -KILL PID; troupe agent{0}\n"
                   "  Go back:  kill -KILL PID; consul agent{0}\n",
                   flags));

@@ -39,8 +39,11 @@ class findings {
   void add(const finding& what, const std::string& subject = {});
   // Adds each of `others` as a warning, with this introduction and remedy.
   void add_warnings(const findings& others, const finding& as);
+  // They advise on steps by hand.
+  void drop_notes();
   // Nothing blocks, and every check ran.
   bool is_ready() const;
+  bool blocks(const std::string& topic) const;
   bool empty() const { return all_.empty(); }
   void print(bool as_json, const gateway::cli::terminal& with, const char* goal = "migrate") const;
   // For one client's findings. Those of the `datacenter` do not block it.
@@ -82,7 +85,7 @@ void check_members(const gateway::cli::api_client& client, std::set<std::string>
                    findings& found);
 void check_configuration(const messages::result<agent_config>& config,
                          const std::string& datacenter, findings& found);
-void check_health_check(const messages::HealthCheck& check, findings& found);
+void check_health_check(const messages::HealthCheck& check, severity unsupported, findings& found);
 // `self` is the response of /v1/agent/self.
 void check_envoy(const boost::json::object& self, findings& found);
 

@@ -1,22 +1,26 @@
 // The migrate commands.
 #include <algorithm>
 #include <array>
+#include <limits>
 #include <map>
 
 #include <boost/algorithm/string/replace.hpp>
 #include <boost/json.hpp>
 #include <fmt/format.h>
 
+#include "actors/system/text_file.hpp"
 #include "deploy/agent/commands/commands.hpp"
 #include "deploy/agent/migrate/check_step.hpp"
 #include "deploy/agent/migrate/compare.hpp"
 #include "deploy/agent/migrate/export/export_files.hpp"
 #include "deploy/agent/migrate/final_snapshot.hpp"
 #include "deploy/agent/migrate/findings.hpp"
+#include "deploy/agent/migrate/responses.hpp"
 #include "deploy/agent/node/preflight.hpp"
 #include "gateway/cli/command_context.hpp"
 #include "gateway/cli/json_text.hpp"
 #include "gateway/cli/output_format.hpp"
+#include "gateway/cli/response_check.hpp"
 #include "messages/go_compat/go_quote.hpp"
 
 namespace troupe::agent {
@@ -41,8 +45,12 @@ int run_check(cli::command_context& ctx) {
   if (const auto version = options.export_version(); !version)
     return ctx.usage_error(version.error().detail);
   auto report = check_next_step(ctx, options);
-  if (!report)
-    return cli::failed_request(ctx, "Error querying Consul", report.error());
+  if (!report) {
+    cli::failed_request(ctx, "Error querying Consul", report.error());
+    return ctx.fail(
+        "If a move of the servers is unfinished, `troupe migrate servers -dry-run` says where it "
+        "stands.");
+  }
   auto& found = report->found;
   if (options.goes_back && report->servers_are_consul)
     found.next_step =
@@ -84,13 +92,15 @@ int run_save(cli::command_context& ctx) {
            "$2. Default: wait for you to do it.")
       .add("timeout", &options.timeout, "Time to wait for the servers to stop.")
       .add("force", &force,
-           "Go on despite what `migrate check` finds. The snapshot must still be final.")
+           "Go on despite what `migrate check` finds, and despite a follower's sessions. The "
+           "snapshot must still be final.")
       .variable("TMPDIR", scratch_help);
   if (const auto done = ctx.parse())
     return *done;
   if (!ctx.client.datacenter().empty())
     return ctx.usage_error("This command takes no -datacenter.");
   options.file = ctx.flags.rest().front();
+  options.accepts_lost_locks = force;
   std::string next;
   options.check = [&]() -> messages::result<void> {
     const auto report = check_next_step(ctx, step);
@@ -175,8 +185,7 @@ class consul_flags {
 
   bool has_address() const { return values_.at("http-addr").has_value(); }
 
-  messages::result<saved_state> download(const snapshot_target& target,
-                                         const cli::terminal& with) const {
+  messages::result<cli::api_client> client_for(const snapshot_target& target) const {
     const auto& datacenter =
         target.renamed_from.empty() ? target.client->datacenter() : target.renamed_from;
     std::vector<std::string> args{"-datacenter=" + datacenter};
@@ -190,7 +199,7 @@ class consul_flags {
     messages::go_flags flags;
     client.add_flags(flags);
     const auto parsed = flags.parse(args);
-    return parsed ? saved_state::download(client, with, target) : parsed.error();
+    return parsed ? messages::result<cli::api_client>(client) : parsed.error();
   }
 
  private:
@@ -248,6 +257,22 @@ std::vector<std::string> left_out_of(const saved_state& state) {
   return all;
 }
 
+// Empty: there are none.
+messages::result<boost::json::object> recorded_responses(const std::string& snapshot,
+                                                         const cli::terminal& with) {
+  const auto file = responses_beside(snapshot).string();
+  if (std::error_code error; !std::filesystem::exists(file, error) && !error) {
+    with.err(
+        fmt::format("Warning: comparing only the stored records, because {} is missing. To "
+                    "compare responses too, give -consul-http-addr.\n",
+                    file));
+    return boost::json::object();
+  }
+  const auto text =
+      actors::read_file(file, {.bytes_max = std::numeric_limits<std::uint32_t>::max()});
+  return text ? cli::parse_object(*text) : text.error();
+}
+
 int run_verify(cli::command_context& ctx) {
   consul_flags consul;
   std::string file;
@@ -271,7 +296,11 @@ int run_verify(cli::command_context& ctx) {
     return cli::wrong_usage(ctx, "-http-addr is a Consul agent; it must name a troupe agent");
   if (!after)
     return cli::failed_request(ctx, "Not verified: error reading troupe's data", after.error());
-  auto before = file.empty() ? consul.download(target, ctx) : saved_state::open(file, ctx, target);
+  const auto other = consul.client_for(target);
+  if (!other)
+    return ctx.usage_error(other.error().detail);
+  auto before = file.empty() ? saved_state::download(*other, ctx, target)
+                             : saved_state::open(file, ctx, target);
   if (!before)
     return cli::failed_request(ctx, "Not verified: error reading Consul's data", before.error());
   if (before->conversion() && after->conversion())
@@ -285,6 +314,16 @@ int run_verify(cli::command_context& ctx) {
   auto kinds = compare(*before, *after, listed_max);
   if (!kinds)
     return cli::failed_request(ctx, "Not verified: error reading a snapshot", kinds.error());
+  const auto responses = file.empty() ? read_responses(*other) : recorded_responses(file, ctx);
+  auto compared = responses
+                      ? compare_responses({*responses, ctx.client, before->conversion().has_value(),
+                                           !target.renamed_from.empty()},
+                                          listed_max)
+                      : responses.error();
+  if (!compared)
+    return cli::failed_request(ctx, "Not verified: error reading the responses", compared.error());
+  if (!responses->empty())
+    (*kinds)["response"] = *std::move(compared);
   return print_comparison(*kinds, left_out_of(*before), ctx.is_json(), ctx) ? 0
                                                                             : exit_with_findings;
 }
@@ -318,7 +357,8 @@ std::vector<gateway::cli::command> migrate_commands() {
        migrate::run_export},
       {"migrate save", "Stop the servers and save their final snapshot",
        gateway::cli::syntax::strict("[options] FILE"),
-       "Run it on the leader, of Consul or troupe, with a management token. It runs `migrate "
+       "For servers without systemd. Run it on the leader, of Consul or troupe, with a management "
+       "token. It runs `migrate "
        "check`, and then has the servers stopped in a safe order. It writes FILE only if all have "
        "stopped and no write was acknowledged after the snapshot.\n\nAfter a failure, start the "
        "stopped servers and run it again.",
@@ -327,7 +367,8 @@ std::vector<gateway::cli::command> migrate_commands() {
        migrate::run_save},
       {"migrate verify", "Compare troupe's data with Consul's",
        gateway::cli::syntax::strict("[options]"),
-       "Compares a datacenter of troupe with a Consul snapshot or a running Consul, and lists the "
+       "Compares the records and responses of a troupe datacenter with a Consul snapshot or a "
+       "running Consul, and lists the "
        "differences by kind and name, without values or secrets. It needs a management token. "
        "The environment variables apply to both sides.\n\nExits with 0 if nothing is missing or "
        "changed, with 2 if something is, and with 1 on an error.",

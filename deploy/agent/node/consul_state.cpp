@@ -3,16 +3,18 @@
 #include <algorithm>
 #include <cerrno>
 #include <charconv>
-#include <chrono>
+#include <cstdlib>
+#include <fstream>
+#include <map>
 #include <set>
 
 #include <fcntl.h>
 #include <fmt/format.h>
 #include <sys/file.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
 #include "actors/telemetry/log.hpp"
-#include "deploy/agent/node/consul_log.hpp"
 #include "storage/consul_snapshot/verify.hpp"
 #include "storage/data_dir/data_directory.hpp"
 
@@ -51,43 +53,62 @@ std::uint64_t newest_consul_snapshot(const std::filesystem::path& raft) {
   return newest;
 }
 
-// The log may go beyond a final snapshot, by entries that were never committed. But none has a
-// later term, and the followers had stopped before it was taken. The leader went on until its lease
-// ended.
-bool has_continued_after(const consul_log_end& log, const messages::ArchiveFacts& snapshot,
-                         const std::filesystem::path& raft) {
-  using namespace std::chrono_literals;
-  if (log.index <= snapshot.index())
-    return false;
-  if (log.term != snapshot.term())
-    return log.term > snapshot.term();
-  const auto& id = snapshot.id();
-  std::int64_t taken_at_ms = 0;
-  std::from_chars(id.data() + (id.rfind('-') + 1), id.data() + id.size(), taken_at_ms);
-  const std::chrono::milliseconds margin = has_entry(raft / "snapshots", id.c_str()) ? 10s : 0s;
-  return log.appended_at_ns / 1'000'000 > taken_at_ms + margin.count();
+constexpr std::string_view final_mark = "troupe: final until ";
+constexpr std::size_t gzip_flags_at = 3;
+constexpr char gzip_has_comment = 0x10;
+
+// By name: the size, and the time of the last change. Whatever the format, a write to the log
+// changes one of them.
+using log_files = std::map<std::string, std::pair<off_t, std::int64_t>>;
+
+log_files consul_log_files(const std::filesystem::path& raft) {
+  log_files files;
+  std::error_code error;
+  for (std::filesystem::recursive_directory_iterator each(raft, error), end; !error && each != end;
+       each.increment(error)) {
+    const auto name = each->path().lexically_relative(raft).string();
+    if (struct stat facts{}; !name.starts_with("snapshots") && !name.starts_with("peers.") &&
+                             ::stat(each->path().c_str(), &facts) == 0 && S_ISREG(facts.st_mode))
+      files[name] = {facts.st_size, facts.st_mtim.tv_sec * 1'000'000'000 + facts.st_mtim.tv_nsec};
+  }
+  return files;
 }
 
-// The index that the server is known to have reached, if the snapshot is older; else 0.
-std::uint64_t index_beyond(const messages::ArchiveFacts& snapshot,
-                           const std::filesystem::path& raft) {
-  const auto log = read_consul_log_end(raft / "raft.db");
-  if (log && has_continued_after(*log, snapshot, raft))
-    return log->index;
-  if (!log && (has_entry(raft, "raft.db") || has_entry(raft, "wal")))
-    actors::log::warn(
-        "storage: cannot read Consul's log in {}, so the snapshot may lack its last writes",
-        raft.string());
-  const auto newest = newest_consul_snapshot(raft);
-  return newest > snapshot.index() ? newest : 0;
+// The time up to which the snapshot is known to have every write, in milliseconds. That of
+// `migrate save` allows for clocks that differ: servers need longer to start and elect a leader.
+std::int64_t complete_until_ms(const std::string& file, const messages::ArchiveFacts& facts) {
+  constexpr std::int64_t clock_skew_ms = 1000;
+  std::string head(64, '\0');
+  std::ifstream(file, std::ios::binary).read(head.data(), std::ssize(head));
+  if (head[gzip_flags_at] == gzip_has_comment &&
+      head.compare(gzip_header_bytes, final_mark.size(), final_mark) == 0)
+    return std::strtoll(&head[gzip_header_bytes + final_mark.size()], nullptr, 10) + clock_skew_ms;
+  if (!facts.format().empty())
+    return facts.created() / 1'000'000;
+  const auto& id = facts.id();  // TERM-INDEX-TIME
+  return std::strtoll(id.c_str() + (id.rfind('-') + 1), nullptr, 10);
+}
+
+// Empty: there is no sign that the snapshot is outdated.
+std::string why_outdated(const std::string& file, const messages::ArchiveFacts& facts,
+                         const std::filesystem::path& raft) {
+  if (const auto newest = newest_consul_snapshot(raft); newest > facts.index())
+    return fmt::format("up to index {}, but {} ends at {}", newest, file, facts.index());
+  const auto until_ms = complete_until_ms(file, facts);
+  for (const auto& [name, stamp] : consul_log_files(raft)) {
+    if (const auto later_ms = stamp.second / 1'000'000 - until_ms; later_ms > 0)
+      return fmt::format("which may have later writes than {}, because {} changed {:.1f} s later",
+                         file, name, static_cast<double>(later_ms) / 1000);
+  }
+  return {};
 }
 
 // A Consul server that starts without its log votes for any candidate, which loses writes.
 constexpr std::string_view keeps_consul_out =
     "troupe has taken over this server. This file keeps Consul from starting without its data.\n"
-    "To move back, see `troupe migrate export`. Consul's last state is in consul-raft-1.\n";
+    "See `troupe migrate -help`. Consul's last state is in consul-raft-1.\n";
 
-// Operators give up a move by restoring this folder, so it never holds the state of an earlier one.
+// An abort restores this folder, so it never holds the state of an earlier one.
 constexpr const char* last_consul_state = "consul-raft-1";
 
 // Up to 0.13.0, later moves used consul-raft-2 and so on.
@@ -114,6 +135,20 @@ messages::result<void> retire_earlier_consul_states(const std::filesystem::path&
 
 }  // namespace
 
+std::string consul_log_stamp(const std::filesystem::path& data_dir) {
+  std::string stamp;
+  for (const auto& [name, file] : consul_log_files(data_dir / "raft"))
+    stamp += fmt::format("{} {} {}\n", name, file.first, file.second);
+  return stamp;
+}
+
+std::string mark_as_final(std::string gzip_header, std::int64_t unix_now_ns) {
+  if (gzip_header.size() != gzip_header_bytes || gzip_header[gzip_flags_at] != 0)
+    return gzip_header;
+  gzip_header[gzip_flags_at] = gzip_has_comment;
+  return fmt::format("{}{}{}{}", gzip_header, final_mark, unix_now_ns / 1'000'000, '\0');
+}
+
 messages::result<void> check_consul_state(const std::filesystem::path& data_dir,
                                           const std::string& snapshot, bool is_new) {
   const auto raft = data_dir / "raft";
@@ -130,9 +165,9 @@ messages::result<void> check_consul_state(const std::filesystem::path& data_dir,
   if (is_locked_by_consul(raft / "raft.db") || is_locked_by_consul(raft / "wal/wal-meta.db"))
     return refusal("which is still running: stop the servers with `troupe migrate save`");
   if (has_entry(data_dir, "cluster-id")) {
-    std::error_code ignored;
-    if (last_write_time(raft / "raft.db", ignored) <=
-        last_write_time(data_dir / "log/end", ignored))
+    const auto own = consul_log_files(data_dir / "log")["end"].second;
+    if (std::ranges::all_of(consul_log_files(raft),
+                            [&](const auto& each) { return each.second.second <= own; }))
       return {};
     return refusal(
         "which ran after troupe. To start from the snapshot, move log, state, state.trusted, "
@@ -143,11 +178,10 @@ messages::result<void> check_consul_state(const std::filesystem::path& data_dir,
   const auto facts = std::filesystem::is_regular_file(snapshot, ignored)
                          ? storage::consul::verify_any_archive(snapshot)
                          : messages::failure{};
-  if (const auto newest = facts ? index_beyond(*facts, raft) : 0; newest != 0)
-    return refusal(
-        fmt::format("up to index {}, but {} ends at {}: give the file of the last `troupe migrate "
-                    "save`, or move that directory away to accept the loss",
-                    newest, snapshot, facts->index()));
+  if (const auto why = facts ? why_outdated(snapshot, *facts, raft) : ""; !why.empty())
+    return refusal(why +
+                   ": give the file of the last `troupe migrate save`, or start Consul's servers "
+                   "and save again, or move that directory away to accept the loss");
   return {};
 }
 

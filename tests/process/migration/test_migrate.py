@@ -136,17 +136,17 @@ def test_check_reports_blockers_and_what_it_could_not_read(consul, tmp_path):
     assert code == 2
     assert topics(found, "blocker") == {
         "auth-methods": ["iam"],
-        "checks": ["far/unit"],
         "configuration": [],
         "envoy-extensions": ["service-defaults/guarded"],
         "mesh-gateways": ["far/gw"],
     }
+    assert topics(found, "warning")["checks"] == ["far/unit"], "that host can stay on Consul"
     assert "service-resolver/far" in topics(found, "warning")["peering"]
     assert "service-defaults/guarded" not in topics(found, "warning")["peering"]
     text = run(consul, "migrate check", token=MANAGEMENT).stdout
     # Without a configuration it checks the agent's own data directory, which here has troupe's state.
     assert "[blocker] data-dir" in text
-    assert "Remedy: " in text and "Not ready to migrate. Blockers: 5" in text and "-- secret" not in text
+    assert "Remedy: " in text and "Not ready to migrate. Blockers: 4" in text and "-- secret" not in text
     consul.snapshot = write_snapshot(tmp_path / "later.snap", [*sample, config_entry("service-defaults", Name="x", Later=1)])
     blockers = [each for each in report(consul, "check")[1]["Findings"] if each["Severity"] == "blocker"]
     (remedy,) = (each["Remedy"] for each in blockers if each["Topic"] != "data-dir")
@@ -269,6 +269,35 @@ def test_verify_tells_losses_from_expected_changes_and_shows_no_secret(agents, c
     code, found = report(other, "verify", f"-snapshot={lossy}")
     assert (code, losses(found)) == (2, set())
     assert "Peering" in found["NotImported"][0]
+
+
+def test_verify_finds_a_response_that_differs_although_the_records_are_equal(agents, consul):
+    server = consul.agent
+    flags = (f"-consul-http-addr=127.0.0.1:{consul.port}", f"-consul-token={MANAGEMENT}")
+    code, found = report(server, "verify", *flags)
+    assert (code, losses(found)) == (0, set()) and found["Counts"]["response"]["same"] > 30
+
+    # As if the importer had dropped a field, and had not derived a service's gateways.
+    keys = api(consul.agent, "GET", "kv/?recurse", token=MANAGEMENT)
+    keys[0] |= {"Flags": keys[0]["Flags"] + 1}
+    gateway = {"Node": {"Node": "far"}, "Service": {"ID": "edge"}}
+    consul.responses = {
+        path: (200, json.dumps(body).encode()) for path, body in (("/v1/kv/?recurse=", keys), ("/v1/health/ingress/web", [gateway]))
+    }
+    code, found = report(server, "verify", *flags)
+    assert code == 2
+    assert losses(found) == {
+        ("changed", "response", f"/v1/kv/ {keys[0]['Key']}", "Flags"),
+        ("missing", "response", "/v1/health/ingress/web far/edge", ""),
+    }
+    without_acls = wait_for_ca(agents())
+    assert run(without_acls, "snapshot restore", SAMPLE).returncode == 0
+    differences = report(without_acls, "verify", *flags)[1]["Differences"]
+    assert {(each["Change"], each["Detail"]) for each in differences if "/v1/acl/" in each["Name"]} == {("expected", "ACLs are off")}
+    consul.responses = {"/v1/query": (500, b"No cluster leader")}
+    done = run(server, "migrate verify", *flags, token=MANAGEMENT)
+    assert done.returncode == 1 and "Not verified" in done.stderr and "No cluster leader" in done.stderr
+    assert "comparing only the stored records" in run(server, "migrate verify", f"-snapshot={SAMPLE}", token=MANAGEMENT).stderr
 
 
 def test_verify_sees_a_lost_zero_and_names_why_a_session_ended(agents, tmp_path):

@@ -12,6 +12,7 @@
 #include <unistd.h>
 
 #include "actors/cluster/snapshots/snapshot_folder.hpp"
+#include "deploy/agent/node/consul_state.hpp"
 #include "messages/text/base64.hpp"
 #include "storage/archive/tar_writer.hpp"
 #include "storage/assembly/tables.hpp"
@@ -61,25 +62,10 @@ bool is_present(const fs::path& path) {
   return fs::symlink_status(path, ignored).type() != fs::file_type::not_found;
 }
 
-// Root may run the export for the agent's user.
-result<void> adopt_owner(const fs::path& path) {
-  struct stat parent {};
-  if (::geteuid() == 0 && (::stat(path.parent_path().c_str(), &parent) != 0 ||
-                           ::lchown(path.c_str(), parent.st_uid, parent.st_gid) != 0))
-    return storage::file_failure(errno, "changing the owner of", path);
-  return storage::sync_directory(path.parent_path());
-}
-
 result<void> make_private_folder(const fs::path& path) {
   if (::mkdir(path.c_str(), S_IRWXU) != 0 && errno != EEXIST)
     return storage::file_failure(errno, "creating", path);
   return adopt_owner(path);
-}
-
-result<void> move_durably(const fs::path& from, const fs::path& to) {
-  if (::rename(from.c_str(), to.c_str()) != 0)
-    return storage::file_failure(errno, "moving", from);
-  return storage::sync_directory(to.parent_path() / ".");
 }
 
 // The snapshot must be of this server's cluster, and have all that this server has applied. A node
@@ -130,6 +116,27 @@ result<void> write_raft_folder(const exported_state& state, const fs::path& raft
 
 }  // namespace
 
+result<void> adopt_owner(const fs::path& path) {
+  struct stat parent {};
+  if (::geteuid() == 0 && (::stat(path.parent_path().c_str(), &parent) != 0 ||
+                           ::lchown(path.c_str(), parent.st_uid, parent.st_gid) != 0))
+    return storage::file_failure(errno, "changing the owner of", path);
+  return storage::sync_directory(path.parent_path());
+}
+
+result<void> move_durably(const fs::path& from, const fs::path& to) {
+  if (::rename(from.c_str(), to.c_str()) != 0)
+    return storage::file_failure(errno, "moving", from);
+  return storage::sync_directory(to.parent_path() / ".");
+}
+
+fs::path next_export_folder(const fs::path& data_dir) {
+  fs::path aside;
+  for (int number = 1; aside.empty() || is_present(aside); ++number)
+    aside = data_dir / fmt::format("before-export-{}", number);
+  return aside;
+}
+
 result<void> write_consul_snapshot(const exported_state& state, const std::string& file) {
   const auto unverified = file + ".unverified";
   const auto written = actors::snapshots::write_and_verify(unverified, [&](int descriptor) {
@@ -166,7 +173,7 @@ result<std::string> write_consul_directory(const exported_state& state, const fs
   if (!directory)
     return directory.error();
   const auto raft = path / "raft";
-  if (is_present(raft / "raft.db") || is_present(raft / "wal"))
+  if (!consul_log_stamp(path).empty())
     return failure{errc::conflict,
                    "Consul has run in this directory, and may have later writes. To replace them, "
                    "stop it and move " +
@@ -182,9 +189,7 @@ result<std::string> write_consul_directory(const exported_state& state, const fs
                                "one regardless, move {} away",
                                fits.error().detail, directory->state().string())};
 
-  fs::path aside;
-  for (int number = 1; aside.empty() || is_present(aside); ++number)
-    aside = path / fmt::format("before-export-{}", number);
+  const auto aside = next_export_folder(path);
   auto done = adopt_owner(path / "lock");
   const auto set_aside = [&](const fs::path& each) {
     if (done && is_present(each)) {
@@ -201,6 +206,8 @@ result<std::string> write_consul_directory(const exported_state& state, const fs
         directory->cluster_identity(), directory->refetch_marker(), path / "copy-check",
         path / "import-requested", path / "replaced-hosts"})
     set_aside(each);
+  // With it, Consul 1.15.3 and later refuse to start after a week's absence.
+  set_aside(path / "server_metadata.json");
   for (std::error_code ignored; const auto& each : fs::directory_iterator(path, ignored)) {
     // The export supersedes Consul's state from before the move, which nobody must go back to.
     if (const auto name = each.path().filename().string();
