@@ -81,6 +81,7 @@ class Cluster:
     Each of FEATURES can be turned off, as in acl=False. With TLS but without auto_encrypt, clients have certificate files."""
 
     FEATURES = ("encrypt", "tls", "auto_encrypt", "connect", "acl")
+    host_type = Host
 
     def __init__(self, folder, primary=None, root=ROOT, **features):
         assert set(features) <= set(self.FEATURES), features
@@ -121,7 +122,7 @@ class Cluster:
             common["acl"] = {"enabled": True, "default_policy": "deny", "enable_token_persistence": True, "tokens": {}}
         if "tls" in self.features:
             common["tls"] = {"internal_rpc": {"ca_file": str(self.authority.file), "verify_outgoing": True, "verify_server_hostname": True}}
-        self.hosts.append(Host(self.folder / name, name, merged(common, config), self.root))
+        self.hosts.append(self.host_type(self.folder / name, name, merged(common, config), self.root))
         return self.hosts[-1]
 
     def server(self, name, config):

@@ -9,8 +9,8 @@ def cluster_factory(tmp_path_factory):
     """clusters(servers=3, acl=False) starts dc1, and clusters(primary=dc1) starts dc2. Their hosts end with the fixture."""
     with contextlib.ExitStack() as stack:
 
-        def start(servers=1, config=None, binary=CONSUL, **more):
-            cluster = stack.enter_context(contextlib.closing(Cluster(tmp_path_factory.mktemp("dc"), **more)))
+        def start(servers=1, config=None, binary=CONSUL, kind=Cluster, **more):
+            cluster = stack.enter_context(contextlib.closing(kind(tmp_path_factory.mktemp("dc"), **more)))
             return cluster.start(servers, config, binary)
 
         yield start

@@ -1,9 +1,8 @@
-"""Switches a Cluster's servers with the commands of deploy/docs/migration.md, and observes its clients."""
+"""Switches a Cluster's servers with the manual's commands for hosts without systemd, and observes its clients."""
 
 import concurrent.futures
 import contextlib
 import http.client
-import pathlib
 import re
 import shlex
 import subprocess
@@ -17,12 +16,20 @@ from support.dns import parse, query, udp_client
 from support.ports import free_port
 from under_consul.cluster import CONSUL, TIMEOUT, eventually
 
-HOLD = {"performance": {"rpc_hold_timeout": "60s"}}
-GIVE_UP = re.search(r"`(rm raft [^`]*)`", (pathlib.Path(__file__).parents[2] / "deploy/docs/migration.md").read_text())[1]
+
+def guide(heading, page="migration.md"):
+    return runbook.blocks(page, heading)
 
 
-def guide(heading):
-    return runbook.blocks("migration.md", heading)
+def by_hand(heading):
+    return guide(heading, "reference/migration.md")
+
+
+def abort_in(data_dir, *flags):
+    (line,) = by_hand("Abort by hand")
+    return subprocess.run(
+        [BINARY, *line.replace("/opt/consul", str(data_dir)).split()[1:], *flags], capture_output=True, text=True, check=False
+    )
 
 
 def run_on(dc, host, block):
@@ -48,11 +55,11 @@ def wait_for_voters(dc):
 def switch_servers(dc, check=True):
     """To the other program. Returns the final snapshot."""
     if dc.servers[0].binary == CONSUL:
-        (first,), (save, start, last), prepare = guide("Check"), guide("Move the servers"), "true"
+        (first,), (save, start, last), prepare = guide("Check"), by_hand("Move the servers by hand"), "true"
     else:
-        (first, save, prepare, start), last = guide("Move back"), "true"
+        (first, save, prepare, start), last = by_hand("Move back by hand"), "true"
     for each in dc.servers if check else []:
-        assert "Next step: on the leader" in run_on(dc, each, first)
+        assert "Next step: run `troupe migrate servers" in run_on(dc, each, first)
     file = dc.folder / save.split()[-1]
     file.unlink(missing_ok=True)
     run_on(dc, dc.leader(), re.sub("-stop='.*'", f"-stop='{kill_command(dc)}'", save))
@@ -100,7 +107,7 @@ def resolves(host, name):
 
 def holding_client(dc, name="c1"):
     config = {"acl": {"tokens": {"default": ROOT}}, "ports": {"dns": free_port()}, "services": [{"name": "web", "port": 80, "token": ROOT}]}
-    host = dc.client(name, HOLD | config).run(BINARY)
+    host = dc.client(name, config).run(BINARY)
     host.connection = lambda timeout: http.client.HTTPConnection("127.0.0.1", host.port, timeout=timeout)
     eventually(lambda: resolves(host, "web.service.consul"), "the service")
     return host

@@ -14,7 +14,7 @@ from support.mesh_traffic import HOST, Mesh, caller_of, dial, echoes, entry, gre
 from support.ports import free_port
 from support.transparent import greeted, leads_to, redirected_port, unmeshed, virtual_ip
 from under_consul.cluster import CONSUL, REFUSAL, eventually
-from under_consul.switch import HOLD, repeating, switch_servers
+from under_consul.switch import repeating, switch_servers
 
 pytestmark = pytest.mark.consul
 outbound_port = pytest.fixture(redirected_port, name="outbound_port")
@@ -93,7 +93,7 @@ def test_sidecars_on_mixed_hosts(clusters, envoys):
 def test_traffic_between_datacenters_continues_while_servers_switch(clusters, envoys):
     dc1 = clusters()
     dc2 = clusters(servers=3, primary=dc1)
-    first, second = (each.client(config=HOLD).run(BINARY) for each in (dc1, dc2))
+    first, second = (each.client().run(BINARY) for each in (dc1, dc2))
     for name, datacenter in (("db", "dc1"), ("api", "dc2")):
         entry(first, "service-resolver", name, Redirect={"Datacenter": datacenter})
     db = service(envoys, dc1, first, "db", to=["api"])

@@ -13,7 +13,7 @@ from support.access import ROOT, ask
 from support.agent import BINARY
 from under_consul.cluster import CONSUL, TIMEOUT, eventually
 from under_consul.switch import (
-    GIVE_UP,
+    abort_in,
     active_root,
     holding_client,
     kill_command,
@@ -80,17 +80,46 @@ def test_mistakes_during_a_switch_lose_no_write(clusters, earlier_switches):
         each.process.wait(TIMEOUT)
         each.run(BINARY, f"-bootstrap-snapshot={early}", wait=False)
         assert each.process.wait(TIMEOUT) == 1 and "accept the loss" in each.log_text()
+    for each in dc.servers:  # as by a service manager
+        each.run(CONSUL, wait=False)
+    wait_for_voters(dc)
+    dc.api("PUT", "kv/later", "1")
+    outdated = final.rename(dc.folder / "outdated.snap")
+    assert dc.leader().cli(BINARY, "migrate", "save", f"-stop={kill_command(dc)}", final).returncode == 0
+    for each in dc.servers:
+        each.process.wait(TIMEOUT)
+        each.run(BINARY, f"-bootstrap-snapshot={outdated}", wait=False)
+        assert each.process.wait(TIMEOUT) == 1 and "outdated.snap" in each.log_text()
     for each in dc.servers[:2]:
         each.run(BINARY, f"-bootstrap-snapshot={final}", wait=False)
         eventually((each.data_dir / "raft").is_file, "the takeover")
         each.run(CONSUL, wait=False)  # as an unchanged unit would after a reboot
         assert each.process.wait(TIMEOUT) == 1 and "raft: not a directory" in each.log_text()
     for each in dc.servers[:2]:
-        subprocess.run(GIVE_UP, shell=True, cwd=each.data_dir, check=True)
+        assert abort_in(each.data_dir).returncode == 0
     for each in dc.servers:
         each.run(CONSUL, wait=False)
     wait_for_voters(dc)
-    assert dc.api("GET", "kv/first") and dc.api("GET", "kv/busy")
+    assert dc.api("GET", "kv/first") and dc.api("GET", "kv/busy") and dc.api("GET", "kv/later")
+
+
+def test_a_lock_outlasts_a_slow_operator(clusters):
+    dc = clusters(servers=3)
+    client = holding_client(dc)
+    with subprocess.Popen([CONSUL, "lock", f"-http-addr=127.0.0.1:{client.port}", "job", "exec sleep 3600"]) as lock:
+        try:
+            holder = eventually(lambda: (found := client.get("/v1/kv/job/.lock")).status == 200 and found.json()[0].get("Session"), "it")
+            done = dc.leader().cli(BINARY, "migrate", "save", f"-stop={kill_command(dc)}", dc.folder / "final.snap")
+            assert done.returncode == 0, done.stdout + done.stderr
+            assert {each.process.wait(TIMEOUT) for each in dc.servers} == {-9}
+            with pytest.raises(subprocess.TimeoutExpired):  # with the usual hold, it ends after 27 s
+                lock.wait(70)
+            for each in dc.servers:
+                each.run(BINARY, f"-bootstrap-snapshot={dc.folder}/final.snap", wait=False)
+            wait_for_voters(dc)
+            assert lock.poll() is None and client.api("GET", "kv/job/.lock")[0]["Session"] == holder
+        finally:
+            lock.terminate()
 
 
 def test_a_single_server_moves_both_ways_and_passes_verify(clusters):
@@ -104,7 +133,7 @@ def test_a_single_server_moves_both_ways_and_passes_verify(clusters):
     assert done.returncode == 1 and "still running" in done.stdout + done.stderr
     for _ in range(2):
         done = server.cli(BINARY, "migrate", "verify", f"-snapshot={switch_servers(dc)}")
-        assert done.returncode == 0, done.stdout + done.stderr
+        assert done.returncode == 0 and "\nresponse " in done.stdout, done.stdout + done.stderr
         assert client.get("/v1/kv/busy?raw").text == "1"
         if server.binary == BINARY:
             server.api("PUT", "acl/role", {"Name": "dns", "TemplatedPolicies": [{"TemplateName": "builtin/dns"}]})
@@ -148,11 +177,10 @@ def test_check_finds_what_would_stop_the_next_step(clusters, tmp_path):
         (tmp_path / "agent.json").write_text(json.dumps(server.config | changes))
         return server.cli(BINARY, "migrate", "check", f"-config-dir={tmp_path}", f"-consul-binary={CONSUL}", *flags).stdout
 
-    assert "Next step: switch the clients that still run Consul, such as c1" in check() and "Bootstrap" not in check()
+    assert "These clients still run Consul" in check() and '"c1"' in check() and "Bootstrap" not in check()
     assert "[blocker] configuration: A start from a snapshot requires" in check(bootstrap_expect=0)
     assert "[blocker] configuration: bootstrap_expect does not fit" in check(bootstrap_expect=3)
-    done = server.cli(BINARY, "migrate", "save", f"-stop={kill_command(dc)}", tmp_path / "final.snap")
-    assert done.returncode == 1 and "has stopped no server" in done.stderr
+    assert "-bootstrap-snapshot=FILE -serve-consul" in check()
     client.run(BINARY)
     eventually(lambda: "Clients of dc1: 0 on Consul, 1 on troupe" in check(), "the client's new tags")
     switch_servers(dc)

@@ -1,5 +1,6 @@
 """`migrate save` and `migrate export`, as far as they can be checked without Consul."""
 
+import concurrent.futures
 import json
 import os
 import pathlib
@@ -14,7 +15,7 @@ from process.conftest import agents  # noqa: F401
 from support.access import ROOT, ask
 from support.agent import BINARY
 from under_consul.cluster import CONSUL, TIMEOUT, eventually
-from under_consul.switch import GIVE_UP, kill_command, repeating, wait_for_voters
+from under_consul.switch import abort_in, kill_command, repeating, wait_for_voters
 
 pytestmark = pytest.mark.safety
 PROGRAMS = [pytest.param(BINARY, id="troupe"), pytest.param(CONSUL, id="consul", marks=pytest.mark.consul)]
@@ -104,7 +105,7 @@ def test_a_killed_save_leaves_no_file_and_can_be_repeated(clusters, tmp_path):
     leader = dc.leader()
     stop = f"if [ $1 = {leader.name} ]; then kill -KILL $(ps -o ppid= $PPID); else {kill_command(dc)}; fi"
     assert leader.cli(BINARY, "migrate", "save", f"-stop={stop}", tmp_path / "final.snap").returncode == -signal.SIGKILL
-    assert not list(tmp_path.iterdir())
+    assert [each.name for each in tmp_path.iterdir()] == ["final.snap.responses"]
     for each in dc.servers:
         if each is not leader:
             each.process.wait(TIMEOUT)
@@ -123,40 +124,113 @@ def test_a_save_does_not_take_a_blocked_server_for_stopped(clusters, tmp_path):
     assert done.returncode == 1 and f"{follower.name} refuses connections" in done.stderr and len(dc.running()) == 2
 
 
-def test_a_follower_refuses_a_snapshot_that_is_older_than_its_consul_log(agents, tmp_path):  # noqa: F811
-    """The archive has the Raft folder of a Consul follower, and two snapshots of its leader."""
+def consul_follower(folder):
+    """Unpacks the Raft folder of a Consul follower, and two snapshots of its leader. Returns the time of the second."""
     with tarfile.open(pathlib.Path(__file__).parents[1] / "data/consul/follower-1.14.11.tar.gz") as archive:
-        archive.extractall(tmp_path)
+        archive.extractall(folder)
+    with tarfile.open(folder / "final.snap") as archive:
+        taken = int(json.load(archive.extractfile("meta.json"))["ID"].rsplit("-", 1)[1]) / 1000
+    os.utime(folder / "data/raft/raft.db", (taken - 0.1, taken - 0.1))
+    return taken
 
-    def start(snapshot):
-        return agents(f"-bootstrap-snapshot={tmp_path / snapshot}", data_dir=tmp_path / "data", wait=False)
 
-    refused = start("early.snap")
-    assert refused.process.wait(TIMEOUT) == 1 and "accept the loss" in refused.log_text()
-    server = start("final.snap")
+def marked_as_final(file, stopped):
+    """As `migrate save` marks it."""
+    whole, marked = file.read_bytes(), file.with_suffix(".marked")
+    marked.write_bytes(whole[:3] + b"\x10" + whole[4:10] + b"troupe: final until %d\0" % (stopped * 1000) + whole[10:])
+    return marked
+
+
+@pytest.mark.parametrize("log", ["raft.db", "wal/00000000000000000001-0000000000000000.wal", "a-later-format/log"])
+def test_a_server_refuses_a_snapshot_that_is_older_than_its_consul_log(agents, tmp_path, log):  # noqa: F811
+    taken, raft = consul_follower(tmp_path), tmp_path / "data/raft"
+    (raft / log).parent.mkdir(exist_ok=True)
+    (raft / "raft.db").rename(raft / log)
+    final = marked_as_final(tmp_path / "final.snap", taken + 20)
+
+    def start(snapshot, written):
+        os.utime(raft / log, (written, written))
+        return agents(f"-bootstrap-snapshot={tmp_path / snapshot}", data_dir=raft.parent, wait=False)
+
+    for snapshot, written in (("early.snap", taken - 0.1), ("final.snap", taken + 0.1), (final, taken + 22)):
+        refused = start(snapshot, written)
+        assert refused.process.wait(TIMEOUT) == 1 and f"{log} changed" in refused.log_text() and "accept the loss" in refused.log_text()
+    server = start(final, taken + 20.5)  # the leader ran until it was stopped, and clocks differ
     eventually(lambda: server.get("/v1/kv/last").status == 200, "the data")
-    assert (tmp_path / "data/raft").is_file() and "cannot read Consul's log" not in server.log_text()
-
-    whole = (tmp_path / "data/consul-raft-1/raft.db").read_bytes()
-    for number, damaged in enumerate((whole[:9000], whole[:8192] + b"\xff" * len(whole))):
-        (raft := tmp_path / f"damaged{number}/raft").mkdir(parents=True)
-        (raft / "raft.db").write_bytes(damaged)
-        assert "cannot read Consul's log" in agents(f"-bootstrap-snapshot={tmp_path}/final.snap", data_dir=raft.parent).log_text()
+    assert raft.is_file()
+    server.kill()
+    refused = abort_in(raft.parent)
+    assert refused.returncode == 2 and "may have later writes" in refused.stderr and raft.is_file()
 
 
 @pytest.mark.parametrize("earlier", [["consul-raft-1"], ["consul-raft-1", "consul-raft-2", "outdated-consul-raft-1"]])
-def test_giving_up_a_later_attempt_restores_its_own_state(agents, tmp_path, earlier):  # noqa: F811
-    with tarfile.open(pathlib.Path(__file__).parents[1] / "data/consul/follower-1.14.11.tar.gz") as archive:
-        archive.extractall(tmp_path)
+def test_an_abort_of_a_later_attempt_restores_its_own_state(agents, tmp_path, earlier):  # noqa: F811
+    consul_follower(tmp_path)
     data = tmp_path / "data"
     latest = (data / "raft/raft.db").read_bytes()
     for name in earlier:
         (data / name).mkdir()
         (data / name / "raft.db").write_text(name)
-    agents(f"-bootstrap-snapshot={tmp_path}/final.snap", data_dir=data).kill()
-    subprocess.run(GIVE_UP, shell=True, cwd=data, check=True)
-    assert (data / "raft/raft.db").read_bytes() == latest
+    flags = ("-server", "-bootstrap-expect=3", f"-bootstrap-snapshot={tmp_path}/final.snap")
+    server = agents(*flags, server=False, data_dir=data, wait=False)
+    eventually((data / "raft").is_file, "the takeover")
+    assert abort_in(data).returncode != 0, "troupe still runs"
+    server.kill()
+    assert "consul-raft-1" in abort_in(data, "-dry-run").stdout and (data / "raft").is_file()
+    for _ in range(2):
+        assert abort_in(data).returncode == 0 and (data / "raft/raft.db").read_bytes() == latest
     assert sorted(each.read_text() for each in data.glob("outdated-consul-raft-*/raft.db")) == earlier
+
+
+def test_an_abort_finds_the_latest_state_that_0_13_0_has_set_aside(tmp_path):
+    assert "has no state of a Consul server" in abort_in(tmp_path).stderr
+    for number in (1, 9, 10):
+        (tmp_path / f"consul-raft-{number}").mkdir()
+        (tmp_path / f"consul-raft-{number}/raft.db").write_text(str(number))
+    (tmp_path / "raft").touch()
+    assert abort_in(tmp_path).returncode == 0 and (tmp_path / "raft/raft.db").read_text() == "10"
+
+
+def test_a_save_by_hand_does_not_risk_the_sessions_of_a_follower(clusters, tmp_path):
+    dc = three_servers(clusters, BINARY)
+    leader = dc.leader()
+    follower = next(each for each in dc.servers if each is not leader)
+    session = follower.api("PUT", "session/create")["ID"]
+    done = leader.cli(BINARY, "migrate", "save", tmp_path / "final.snap")
+    assert done.returncode == 1 and f"{follower.name} has sessions" in done.stderr and len(dc.running()) == 3
+    stop_and_save(dc, tmp_path / "final.snap")
+    for each in dc.servers:
+        each.run(BINARY, wait=False)
+    wait_for_voters(dc)
+    assert dc.api("GET", f"session/info/{session}")
+
+
+def test_a_save_stops_servers_whose_addresses_end_with_them(clusters, tmp_path):
+    dc = three_servers(clusters, BINARY)
+    rule = f"-d $2 -p tcp --dport {dc.server_port} -j DROP"
+    try:
+        done = dc.leader().cli(BINARY, "migrate", "save", f"-stop=iptables -A OUTPUT {rule} && {kill_command(dc)}", tmp_path / "final.snap")
+    finally:
+        for each in dc.servers:
+            subprocess.run(["sh", "-c", f"iptables -D OUTPUT {rule}", "sh", "", each.config["bind_addr"]], check=False)
+    assert done.returncode == 0, done.stdout + done.stderr
+    assert {each.process.wait(TIMEOUT) for each in dc.servers} == {-9}
+
+
+def test_clients_hold_requests_while_their_servers_change_programs(clusters, tmp_path):
+    dc = clusters(binary=BINARY)
+    wait_for_voters(dc)
+    client, (server,) = dc.client(config={"performance": {"rpc_hold_timeout": "100ms"}}).run(BINARY), dc.servers
+    stop_and_save(dc, tmp_path / "final.snap")
+    with concurrent.futures.ThreadPoolExecutor() as pool:
+        write = pool.submit(client.api, "PUT", "kv/held", "1")
+        assert not concurrent.futures.wait([write], timeout=3).done
+        server.run(BINARY)
+        assert write.result(TIMEOUT) is True
+    server.api("PUT", "event/fire/_troupe_migration", "end")
+    eventually(lambda: len(client.api("GET", "event/list?name=_troupe_migration")) == 2, "the end of the move")
+    server.kill()
+    assert ask(client, "PUT", "/v1/kv/held", ROOT, "2").status == 500
 
 
 def test_an_export_into_a_directory_deletes_and_reverts_nothing(clusters, tmp_path):
@@ -170,6 +244,7 @@ def test_an_export_into_a_directory_deletes_and_reverts_nothing(clusters, tmp_pa
     other = clusters(binary=BINARY, config={"node_id": "00000000-0000-4000-8000-000000000001"})
     wait_for_voters(other)
     (server.data_dir / "consul-raft-1").mkdir()
+    (server.data_dir / "server_metadata.json").write_text('{"last_seen_unix": 1}')
     before = {path.relative_to(server.data_dir) for path in server.data_dir.rglob("*")}
     for wrong, cause in ((old, "has writes up to"), (saved(other.servers[0], tmp_path / "other.snap"), "not in this server's cluster")):
         assert cause in export(server, into, wrong).stderr and not (server.data_dir / "raft/snapshots").exists()
@@ -177,7 +252,8 @@ def test_an_export_into_a_directory_deletes_and_reverts_nothing(clusters, tmp_pa
     for _ in range(2):
         assert export(server, into, file).returncode == 0
     assert all((server.data_dir / each).exists() or (server.data_dir / "before-export-1" / each).exists() for each in before)
-    assert not (server.data_dir / "consul-raft-1").exists(), "giving up a later attempt could restore it"
+    assert not (server.data_dir / "consul-raft-1").exists(), "an abort of a later attempt could restore it"
+    assert not (server.data_dir / "server_metadata.json").exists(), "later versions of Consul would refuse to start"
     (tmp_path / "damaged.snap").write_text("x")
     for snapshot, cause in ((old, "accept the loss"), (tmp_path / "damaged.snap", "damaged.snap"), ("", "only Consul can read")):
         server.run(BINARY, f"-bootstrap-snapshot={snapshot}", wait=False)

@@ -308,7 +308,7 @@ std::vector<command> commands() {
       sync_kubernetes_command(),
   };
   for (auto& group : {secure_commands(), snapshot_commands(), debug_commands(), data_dir_commands(),
-                      proxy_commands(), migrate_commands()})
+                      proxy_commands(), migrate_commands(), cutover_commands()})
     all.insert(all.end(), group.begin(), group.end());
   return all;
 }

@@ -15,6 +15,7 @@ std::vector<gateway::cli::command> debug_commands();     // and another
 std::vector<gateway::cli::command> data_dir_commands();
 std::vector<gateway::cli::command> proxy_commands();
 std::vector<gateway::cli::command> migrate_commands();
+std::vector<gateway::cli::command> cutover_commands();
 gateway::cli::command sidecar_host_command();
 gateway::cli::command sync_kubernetes_command();
 

@@ -19,7 +19,7 @@ def test_commands_that_other_tests_run_are_on_their_pages():
     assert_not_run("agent.md", "`troupe join ")  # tests/gossip
     assert_not_run("agent.md", "`troupe force-leave ")
     assert_not_run("agent.md", "`troupe-gossip-scale ")  # tests/package
-    assert_not_run("migration.md", "    troupe migrate save")  # tests/under_consul
+    assert_not_run("migration.md", "    troupe migrate servers")  # tests/under_consul
 
 
 def test_secure_and_the_commands_of_operators(reader):

@@ -35,7 +35,10 @@ ARGUMENTS = {
     "connect envoy": "-sidecar-for=web -bootstrap -admin-bind=127.0.0.1:19000",
     "connect redirect-traffic": "-proxy-uid=1234 -proxy-id=web -netns=missing",
     "join": "127.0.0.1",
+    "migrate abort": "-run=false -unit=troupe-test-none",
     "migrate check": "",
+    "migrate servers": "-run=false -unit=troupe-test-none",
+    "migrate switch": None,  # reads its unit first; see under_consul/test_systemd.py
     "operator usage callers": "",
     "snapshot agent": None,  # retries; downloads as `snapshot save` does
     "sync kubernetes": None,  # retries; see test_kubernetes_sync.py
