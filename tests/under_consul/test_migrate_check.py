@@ -152,9 +152,10 @@ def test_a_gateway_that_carries_the_federation_blocks_its_host(dc):
 
 def test_large_services_and_losses_of_the_way_back_are_warned_of(clusters):
     dc = clusters(tls=False)
+    dc.api("PUT", "catalog/register", {"Node": "far", "Address": "127.0.0.9"})  # an agent would remove them from its own node
     for first in range(0, 200, 50):
         instances = [{"ID": f"big{n}", "Service": "big"} for n in range(first, first + 50)]
-        dc.api("PUT", "txn", [{"Service": {"Verb": "set", "Node": "s1", "Service": each}} for each in instances])
+        dc.api("PUT", "txn", [{"Service": {"Verb": "set", "Node": "far", "Service": each}} for each in instances])
     dc.api("PUT", "acl/policy", {"Name": "odd", "Rules": 'key "a" { policy = "Deny" }'})
     done = dc.servers[0].cli(BINARY, "migrate", "check")
     assert "Oldest Consul server: 1.14.11 (supported: 1.14 to 1.22)" in done.stdout

@@ -181,6 +181,10 @@ def test_check_finds_what_would_stop_the_next_step(clusters, tmp_path):
     assert "[blocker] configuration: A start from a snapshot requires" in check(bootstrap_expect=0)
     assert "[blocker] configuration: bootstrap_expect does not fit" in check(bootstrap_expect=3)
     assert "-bootstrap-snapshot=FILE -serve-consul" in check()
+    client.api("PUT", "agent/service/register", {"Name": "edge", "Kind": "mesh-gateway", "Port": 1})
+    eventually(lambda: "Next step: switch the Consul clients that are part of the mesh, such as c1" in check(), "the gateway")
+    done = server.cli(BINARY, "migrate", "save", f"-stop={kill_command(dc)}", tmp_path / "final.snap")
+    assert done.returncode == 1 and "has stopped no server" in done.stderr
     client.run(BINARY)
     eventually(lambda: "Clients of dc1: 0 on Consul, 1 on troupe" in check(), "the client's new tags")
     switch_servers(dc)

@@ -161,10 +161,7 @@ class step_check {
       if (const auto service = state.row<storage::service_table>();
           service && clients.contains(service->node()) &&
           (!service->kind().empty() || service->connect().native()))
-        found_.add({severity::blocker, "clients",
-                    "These are part of the mesh, on clients that still run Consul.",
-                    "Switch their hosts before the servers, with `troupe migrate switch`."},
-                   service->node() + "/" + service->id());
+        mesh_clients_.insert(service->node());
     }
     return read;
   }
@@ -356,6 +353,14 @@ class step_check {
 
   std::string next_step() {
     const auto on_consul = datacenters_on(&agent_programs::consul);
+    if (std::vector names(mesh_clients_.begin(), mesh_clients_.end()); !names.empty()) {
+      constexpr std::size_t names_shown = 10;
+      names.resize(std::min(names.size(), names_shown));
+      return fmt::format(
+          "switch the Consul clients that are part of the mesh, such as {}. Run `troupe migrate "
+          "switch` on each.",
+          fmt::join(names, ", "));
+    }
     if (!is_server_)
       return report_.agent_is_consul
                  ? "run `troupe migrate switch` here, or this check on a server."
@@ -412,6 +417,7 @@ class step_check {
   std::string primary_;
   bool is_server_ = false;
   agent_programs clients_;
+  std::set<std::string> mesh_clients_;  // on Consul, so they must move before the servers
   agent_programs servers_;
   std::map<std::string, agent_programs> others_;
 };
