@@ -218,3 +218,16 @@ def test_an_abort_does_without_a_server_that_is_gone(clusters):
     eventually(lambda: ask(dc.servers[0], "GET", "/v1/kv/kept", ROOT).status == 200, "a quorum of Consul")
     assert dc.servers[2].run(wait=False).program == ""
     assert "The move is aborted" in dc.migrate("abort", on=2) and programs(dc) == ["consul"] * 3
+
+
+def test_a_federation_moves_its_secondary_first(clusters):
+    dc1 = clusters(servers=2, kind=SystemdCluster)
+    dc2 = clusters(servers=2, kind=SystemdCluster, primary=dc1)
+    dc2.api("PUT", "kv/far", "1")
+    assert "move the secondary datacenters first" in dc1.migrate("servers", exits=2)
+    dc2.migrate("servers")
+    eventually(lambda: ask(dc1.servers[0], "GET", "/v1/kv/far?dc=dc2", ROOT).status == 200, "a request from Consul to troupe")
+    (resume,) = re.findall("troupe operator replication resume.*", dc1.migrate("servers"))
+    eventually(lambda: dc2.servers[0].shell(resume).returncode == 0, "the resumed replication")
+    dc2.token('key "far" { policy = "read" }')
+    assert "move the primary datacenter dc1 back first" in dc2.migrate("servers -to=consul", exits=2)
