@@ -9,7 +9,7 @@
 #include "actors/acl/requests.hpp"
 #include "actors/cluster_view/state_changes.hpp"
 #include "actors/replication/requests.hpp"
-#include "actors/rpc/consul/exchange.hpp"
+#include "actors/rpc/consul/cluster_id.hpp"
 #include "actors/rpc/freshness.hpp"
 #include "actors/rpc/leader_proposal.hpp"
 #include "actors/rpc/query_time.hpp"

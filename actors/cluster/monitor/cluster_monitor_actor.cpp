@@ -14,7 +14,7 @@
 #include "actors/cluster_view/leadership.hpp"
 #include "actors/cluster_view/seen_state.hpp"
 #include "actors/rpc/condition_kinds.hpp"
-#include "actors/rpc/consul/exchange.hpp"
+#include "actors/rpc/consul/cluster_id.hpp"
 #include "actors/runtime/actor_state.hpp"
 #include "actors/runtime/errors.hpp"
 #include "actors/telemetry/log.hpp"

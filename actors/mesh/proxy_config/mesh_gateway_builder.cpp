@@ -15,7 +15,7 @@
 #include "actors/mesh/proxy_config/gateway_builders.hpp"
 #include "actors/mesh/proxy_config/missing_input.hpp"
 #include "actors/mesh/proxy_config/remote_targets.hpp"
-#include "actors/rpc/consul/exchange.hpp"
+#include "actors/rpc/consul/cluster_id.hpp"
 #include "messages/go_compat/go_quote.hpp"
 #include "messages/mesh/proxy_targets.hpp"
 #include "messages/mesh/reasons.hpp"

@@ -14,6 +14,7 @@
 #include <string_view>
 #include <vector>
 
+#include "actors/rpc/consul/cluster_id.hpp"
 #include "actors/rpc/consul/reply.hpp"
 #include "actors/rpc/consul/request_table.hpp"
 #include "actors/rpc/consul/wire/rpc_session.hpp"
@@ -22,9 +23,6 @@
 namespace troupe::actors::consul {
 
 namespace m = troupe::messages;
-
-// Consul's servers report no cluster ID, so they all count as this one.
-inline constexpr std::uint64_t consul_cluster_id = 0x636f6e73756c;
 
 struct local_agent {
   std::string node;
