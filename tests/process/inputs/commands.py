@@ -135,6 +135,8 @@ COMMANDS = {
     "session create": texts, "session destroy": texts, "session list": texts, "session read": texts, "session renew": texts,
     "migrate export": lambda f, home: [b"-consul-version=1.14", b"-output", os.fsencode(home / "exported"), *file_of(configuration)(f, home)],
     "migrate save": lambda _, home: [b"-timeout=1ms", os.fsencode(home / "final")],
+    # These run other programs and change systemd units: see under_consul/test_systemd.py.
+    "migrate abort": None, "migrate servers": None, "migrate step": None, "migrate switch": None,
     "migrate check": texts, "migrate verify": lambda f, home: [b"-snapshot", *file_of(configuration)(f, home)],
     "snapshot agent": None,  # goes on until it is ended: see test_snapshots.py
     "snapshot decode": file_of(configuration), "snapshot inspect": file_of(configuration), "snapshot restore": file_of(configuration),

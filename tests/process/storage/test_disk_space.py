@@ -58,7 +58,7 @@ def test_a_full_state_takes_all_but_growth_and_shrinks_after_a_delete(server):
     assert (refusal.status, reason(refusal)) == (500, "disk_full") and "delete data" in refusal.text
     volume = os.statvfs(server.data_dir)
     assert count * 100_000 > volume.f_blocks * volume.f_frsize * 15 / 64
-    assert problem(server, "state_size")["Severity"] == "critical"
+    problem(server, "state_size", Severity="critical")  # the list may still have the warning from before the limit
 
     session = server.put("/v1/session/create", {"TTL": "1h"}).json()["ID"]
     assert server.put(f"/v1/kv/junk/0?acquire={session}", "x" * 100_000).text == "true"
