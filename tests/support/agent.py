@@ -88,7 +88,10 @@ class agent:
             self.command += ["-server", "-bootstrap-expect=1"]
         self.environment = {**os.environ, **(environment or {})}
         self.process = None
+        is_new_cluster = server and not self.data_dir.exists() and not any("snapshot" in str(each) or "drill" in str(each) for each in flags)
         self.start(wait)
+        if wait and is_new_cluster and binary == BINARY:
+            wait_for(self.has_registered_itself, what="its node in the catalog")
 
     def start(self, wait=True):
         self.log = open(self.home / "log", "ab")
@@ -103,6 +106,11 @@ class agent:
         """The API serves before the banner and the warnings are written. A higher log level hides the line after them."""
         text = (self.home / "log").read_bytes()[begin:]
         return b"agent running!" in text or b"[INFO]" not in text
+
+    def has_registered_itself(self):
+        """As in Consul, that follows the election, and a session needs it. The log needs no token, and counts as no request."""
+        text = self.log_text()
+        return "timeline: member " in text or "[INFO]" not in text
 
     def wait_for_leader(self):
         wait_for(self.has_leader, what="a leader")
