@@ -208,6 +208,28 @@ def test_a_move_that_fails_returns_to_consul_by_itself_and_one_that_succeeds_pas
     assert dc.api("GET", "kv/brief")
 
 
+def test_the_locks_of_the_servers_own_nodes_survive_an_interruption_of_any_length(clusters):
+    dc = clusters(servers=3, kind=SystemdCluster)
+    witness = dc.client()
+    sessions = {each.name: each.api("PUT", "session/create", {})["ID"] for each in dc.servers}
+    assert all(dc.api("PUT", f"kv/locks/{name}?acquire={session}") for name, session in sessions.items())
+
+    def holders():
+        return {each["Key"].removeprefix("locks/"): each.get("Session") for each in dc.leader().api("GET", "kv/locks/?recurse")}
+
+    def has_witness_failed():
+        return dc.api("GET", f"health/node/{witness.name}")[0]["Status"] == "critical"
+
+    for words, program in (("servers -serve-consul", "troupe"), ("servers -to=consul", "consul")):
+        witness.run()
+        stopped = interrupt(dc, words, "stop")
+        witness.kill()  # so the pause is longer than gossip needs to declare a node failed
+        eventually(lambda stopped=stopped: stopped.has_leader() and has_witness_failed(), "the server's restart, and the witness's failure")
+        assert holders() == sessions and "to keep its sessions" in dc.migrate(f"{words} -dry-run")
+        dc.migrate(words)
+        assert programs(dc) == [program] * 3 and holders() == sessions
+
+
 def test_an_abort_does_without_a_server_that_is_gone(clusters):
     dc = clusters(servers=3, kind=SystemdCluster)
     dc.api("PUT", "kv/kept", "1")

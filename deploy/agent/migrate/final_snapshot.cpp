@@ -37,32 +37,6 @@ using messages::errc;
 using messages::failure;
 using messages::result;
 
-// Only a refused connection shows that a server has stopped: a silent one may be cut off.
-result<bool> is_listening(const std::string& name, const std::string& address,
-                          std::chrono::milliseconds timeout = std::chrono::seconds{3}) {
-  namespace asio = boost::asio;
-  const auto parts = messages::cut_port(address);
-  boost::system::error_code error;
-  const auto ip = asio::ip::make_address(parts.host, error);
-  if (asio::io_context io; !error) {
-    actors::link::connect_from(io, {},
-                               {ip, messages::parse_port(parts.port.value_or("")).value_or(0)},
-                               timeout, [&](const auto& why, auto) {
-                                 error = why;
-                                 io.stop();
-                               });
-    io.run();
-  }
-  if (!error || error == asio::error::connection_reset || error == asio::error::connection_refused)
-    return error != asio::error::connection_refused;
-  return failure{
-      errc::unavailable,
-      fmt::format("cannot tell whether the server {} at {} runs: {}. If its address ends with "
-                  "it, give -stop. If it is gone for good, remove it with `troupe force-leave`",
-                  name, address,
-                  error == asio::error::operation_aborted ? "no response" : error.message())};
-}
-
 class final_save {
  public:
   final_save(const cli::command_context& ctx, const save_options& options)
@@ -230,8 +204,7 @@ class final_save {
       return sessions.error();
     for (const auto& each : sessions->value) {
       const auto node = cli::text_at(each, "Node");
-      if (node != leader_ && addresses_.contains(node) &&
-          std::ranges::count(cli::strings_in(each, "NodeChecks"), "serfHealth") > 0)
+      if (node != leader_ && addresses_.contains(node) && ends_with_node(each, node))
         return failure{errc::conflict,
                        fmt::format("the server {} has sessions, which would end while the servers "
                                    "are stopped by hand. Use `troupe migrate servers` or -stop, or "
@@ -460,6 +433,36 @@ class final_save {
 };
 
 }  // namespace
+
+result<bool> is_listening(const std::string& name, const std::string& address,
+                          std::chrono::milliseconds timeout) {
+  namespace asio = boost::asio;
+  const auto parts = messages::cut_port(address);
+  boost::system::error_code error;
+  const auto ip = asio::ip::make_address(parts.host, error);
+  if (asio::io_context io; !error) {
+    actors::link::connect_from(io, {},
+                               {ip, messages::parse_port(parts.port.value_or("")).value_or(0)},
+                               timeout, [&](const auto& why, auto) {
+                                 error = why;
+                                 io.stop();
+                               });
+    io.run();
+  }
+  if (!error || error == asio::error::connection_reset || error == asio::error::connection_refused)
+    return error != asio::error::connection_refused;
+  return failure{
+      errc::unavailable,
+      fmt::format("cannot tell whether the server {} at {} runs: {}. If its address ends with "
+                  "it, give -stop. If it is gone for good, remove it with `troupe force-leave`",
+                  name, address,
+                  error == asio::error::operation_aborted ? "no response" : error.message())};
+}
+
+bool ends_with_node(const boost::json::object& session, const std::string& node) {
+  return cli::text_at(session, "Node") == node &&
+         std::ranges::count(cli::strings_in(session, "NodeChecks"), "serfHealth") > 0;
+}
 
 result<void> announce_migration(cli::api_client client, bool is_under_way) {
   cli::attention limit;

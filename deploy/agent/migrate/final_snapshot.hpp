@@ -5,6 +5,8 @@
 #include <functional>
 #include <string>
 
+#include <boost/json/object.hpp>
+
 #include "gateway/cli/command_context.hpp"
 
 namespace troupe::agent::migrate {
@@ -24,6 +26,13 @@ struct save_options {
 // acknowledged write. After a failure there is no file. Its responses_beside() are for `verify`.
 messages::result<void> save_final_snapshot(const gateway::cli::command_context& ctx,
                                            const save_options& options);
+
+// Only a refused connection shows that a server has stopped: a silent one may be cut off.
+messages::result<bool> is_listening(const std::string& name, const std::string& address,
+                                    std::chrono::milliseconds timeout = std::chrono::seconds{3});
+
+// Whether that node's failure in gossip ends the session.
+bool ends_with_node(const boost::json::object& session, const std::string& node);
 
 // Tells troupe's clients to hold their requests while the servers are away, or no longer to.
 messages::result<void> announce_migration(gateway::cli::api_client client, bool is_under_way);

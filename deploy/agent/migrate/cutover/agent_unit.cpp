@@ -222,4 +222,14 @@ result<void> agent_unit::start() const {
   return ran ? result<void>() : ran.error();
 }
 
+result<void> agent_unit::detach_step(const std::string& request) const {
+  const auto file = state_folder() / "detached.json";
+  const auto written = storage::write_durably(file, request + "\n");
+  const auto ran = written ? run_system_tool("systemd-run",
+                                             {"--collect", "-pStandardInput=file:" + file.string(),
+                                              "--", own_program_path(), "migrate", "step"})
+                           : written.error();
+  return ran ? result<void>() : ran.error();
+}
+
 }  // namespace troupe::agent::migrate

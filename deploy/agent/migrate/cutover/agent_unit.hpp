@@ -41,6 +41,9 @@ class agent_unit {
   messages::result<void> restart() const;
   messages::result<void> start() const;
 
+  // Runs `troupe migrate step` in a transient unit, which outlives this command and its session.
+  messages::result<void> detach_step(const std::string& request) const;
+
  private:
   messages::result<std::map<std::string, std::string>> properties(const char* names) const;
   messages::result<void> kill_and(const char* then) const;

@@ -24,7 +24,6 @@ namespace cli = gateway::cli;
 constexpr const char* unit_help = "The systemd unit of the Consul agent.";
 constexpr const char* target_help = "Program to run from now on: troupe or consul.";
 constexpr const char* dry_run_help = "Say where things stand and what would be done, and stop.";
-constexpr const char* force_help = "Go on despite what the check finds.";
 constexpr const char* bad_target = "-to must be troupe or consul.";
 
 int exit_code_of(const cli::command_context& ctx, const messages::result<void>& done) {
@@ -97,7 +96,7 @@ int run_switch(cli::command_context& ctx) {
       .add("unit", &options.unit, unit_help)
       .add("timeout", &options.timeout, "Time for the new program to reach a leader.")
       .add("dry-run", &options.is_dry_run, dry_run_help)
-      .add("force", &options.force, force_help);
+      .add("force", &options.force, "Go on despite what the check finds.");
   if (const auto done = ctx.parse())
     return *done;
   if (!parse_program(target))
@@ -114,7 +113,8 @@ int run_servers(cli::command_context& ctx) {
   std::string target = "troupe";
   add_move_flags(ctx, options);
   ctx.flags.add("to", &target, target_help)
-      .add("force", &options.force, force_help)
+      .add("force", &options.force,
+           "Go on despite what the check finds, and let a stopped server lose its sessions.")
       .add("accept-loss", &options.accepts_loss,
            "On the way back, accept the loss of what Consul cannot hold.")
       .add("serve-consul", &options.serves_consul,

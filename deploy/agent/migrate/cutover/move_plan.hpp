@@ -41,6 +41,7 @@ struct server_status {
   agent_program target = agent_program::troupe;
   bool has_snapshot = false;  // it was the leader, and has saved the final one
   bool is_aborting = false;
+  bool has_restarted = false;  // by itself, to keep its sessions
 
   bool is_known() const { return error.empty(); }
   bool is_moving() const { return phase != move_phase::none; }

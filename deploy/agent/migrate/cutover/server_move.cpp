@@ -77,7 +77,11 @@ std::string standing_of(const server_status& server) {
     text = fmt::format("{} {} ({})", phases.at(static_cast<std::size_t>(server.phase)),
                        name_of(server.target), text);
   return text + (server.has_snapshot ? ", has the final snapshot" : "") +
-         (server.is_aborting ? ", is being aborted" : "");
+         (server.is_aborting ? ", is being aborted" : "") +
+         (server.has_restarted
+              ? ", has restarted to keep its sessions, because the next server did not stop within "
+                "2.5 s. If -run is that slow, reuse its connections, or give -force"
+              : "");
 }
 
 class server_move {
@@ -232,6 +236,7 @@ class server_move {
         server.target = parse_program(cli::text_at(said, "To")).value_or(target_);
         server.has_snapshot = cli::bool_at(said, "Snapshot");
         server.is_aborting = cli::bool_at(said, "Aborting");
+        server.has_restarted = cli::bool_at(said, "Restarted");
       } else {
         server.error = results[i].error().detail;
       }
@@ -337,8 +342,14 @@ class server_move {
       each.move_id = id;
       listed.push_back(json::object{{"Name", each.name}, {"Addr", each.address}});
     }
-    (*plan)["Voters"] = std::ranges::count_if(
-        *reports, [](const auto& each) { return cli::bool_at(*each, "Voter"); });
+    json::object voters;
+    for (std::size_t i = 0; i < servers_.size(); ++i) {
+      if (const auto& report = *(*reports)[i]; cli::bool_at(report, "Voter"))
+        voters[servers_[i].name] = cli::text_at(report, "Address");
+    }
+    (*plan)["Voters"] = voters.size();
+    (*plan)["VoterAddresses"] = std::move(voters);
+    (*plan)["Force"] = options_.force;
     ctx_.out("If this is interrupted, run it again, or run `troupe migrate abort`.\n");
     auto done = on_all("prepare", servers_, *plan);
     done = done ? on_all("save", named(leader)) : done;

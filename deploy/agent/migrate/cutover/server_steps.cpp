@@ -7,6 +7,7 @@
 #include <fcntl.h>
 #include <fmt/format.h>
 
+#include "actors/runtime/outside.hpp"
 #include "deploy/agent/commands/commands.hpp"
 #include "deploy/agent/migrate/check_step.hpp"
 #include "deploy/agent/migrate/cutover/agent_host.hpp"
@@ -17,6 +18,7 @@
 #include "deploy/agent/migrate/members.hpp"
 #include "deploy/agent/migrate/responses.hpp"
 #include "deploy/agent/node/consul_state.hpp"
+#include "gateway/cli/attention.hpp"
 #include "gateway/cli/json_text.hpp"
 #include "gateway/cli/response_check.hpp"
 #include "messages/cluster/consul_member.hpp"
@@ -77,13 +79,14 @@ class server_step {
   result<void> run() {
     using step = result<void> (server_step::*)();
     static const std::map<std::string, step> steps{
-        {"status", &server_step::status},     {"check", &server_step::check},
-        {"prepare", &server_step::prepare},   {"save", &server_step::save},
-        {"stop", &server_step::stop},         {"fetch", &server_step::fetch},
-        {"install", &server_step::install},   {"start", &server_step::start},
-        {"progress", &server_step::progress}, {"finish", &server_step::finish},
-        {"halt", &server_step::halt},         {"resume", &server_step::resume},
-        {"undo", &server_step::undo},         {"release", &server_step::release}};
+        {"status", &server_step::status},       {"check", &server_step::check},
+        {"prepare", &server_step::prepare},     {"save", &server_step::save},
+        {"stop", &server_step::stop_guarded},   {"fetch", &server_step::fetch},
+        {"install", &server_step::install},     {"start", &server_step::start},
+        {"progress", &server_step::progress},   {"finish", &server_step::finish},
+        {"halt", &server_step::halt},           {"resume", &server_step::resume},
+        {"undo", &server_step::undo},           {"release", &server_step::release},
+        {"guard", &server_step::guard_sessions}};
     const auto name = cli::text_at(request_, "Step");
     if (!steps.contains(name))
       return failure{errc::bad_request, "unknown step"};
@@ -158,7 +161,7 @@ class server_step {
                {"TroupeCluster", has_data && has_troupe_cluster(data_dir())},
                {"ConsulLog", has_data && !consul_log_stamp(data_dir()).empty()},
                {"Snapshot", !host_.record.empty() && fs::exists(final_snapshot(), ignored)}};
-    for (const auto* name : {"ID", "To", "Phase", "Aborting"}) {
+    for (const auto* name : {"ID", "To", "Phase", "Aborting", "Restarted"}) {
       if (host_.record.contains(name))
         result_[name] = host_.record[name];
     }
@@ -180,6 +183,8 @@ class server_step {
         voters.emplace_back(cli::text_at(each, "Node"));
       if (cli::bool_at(each, "Leader"))
         result_["Leader"] = cli::text_at(each, "Node");
+      if (cli::text_at(each, "Node") == config_.node_name)
+        result_["Address"] = cli::text_at(each, "Address");
     }
     result_["Ready"] =
         result_.contains("Leader") &&
@@ -238,7 +243,7 @@ class server_step {
       if (each.status() == messages::Member::ALIVE && !is_asked)
         found.add({severity::blocker, "clients", "These clients would stay on Consul.",
                    "Switch them first, or give -serve-consul once each has use_streaming_backend = "
-                   "false."},
+                   "false and the servers' acl settings."},
                   each.name());
       else if (each.status() == messages::Member::LEFT)
         found.add(
@@ -295,7 +300,8 @@ class server_step {
       if (::unlink(each.c_str()) != 0 && errno != ENOENT)
         return storage::file_failure(errno, "removing", each);
     }
-    for (const auto* name : {"ID", "To", "Servers", "Voters", "ServeConsul", "AcceptLoss", "Then"})
+    for (const auto* name : {"ID", "To", "Servers", "Voters", "VoterAddresses", "ServeConsul",
+                             "AcceptLoss", "Force", "Then"})
       host_.record[name] = request_[name];
     host_.record["ServedConsul"] = host_.unit.has_flag("-serve-consul");
     const auto saved = enter(move_phase::prepared);
@@ -324,6 +330,57 @@ class server_step {
       return stopped;
     host_.record["Log"] = consul_log_stamp(data_dir());
     return enter(move_phase::stopped);
+  }
+
+  bool may_have_sessions() const {
+    const auto found = read_briefly(with_flags(ctx_.client, {"-stale"}), "/v1/session/list");
+    return !found || !found->is_array() ||
+           std::ranges::any_of(found->get_array(), [this](const json::value& each) {
+             return each.is_object() && ends_with_node(each.get_object(), config_.node_name);
+           });
+  }
+
+  result<void> stop_guarded() {
+    if (phase() == move_phase::prepared && !cli::bool_at(host_.record, "Force") &&
+        may_have_sessions()) {
+      auto guard = request_;
+      guard["Step"] = "guard";
+      guard.erase("Client");  // it has the token
+      if (auto begun = host_.unit.detach_step(json::serialize(guard)); !begun)
+        return begun;
+    }
+    return stop();
+  }
+
+  // A server that cannot be probed does not count, so only a minority ever starts again.
+  bool others_have_quorum() const {
+    const auto& voters = cli::object_at(host_.record, "VoterAddresses");
+    const auto running = std::ranges::count_if(voters, [this](const auto& each) {
+      const std::string name(each.key());
+      const auto runs = name != config_.node_name && each.value().is_string()
+                            ? is_listening(name, each.value().get_string().c_str(),
+                                           std::chrono::milliseconds{300})
+                            : false;
+      return runs && *runs;
+    });
+    return 2 * running > std::ssize(voters);
+  }
+
+  // It begins when `stop` has ended. A quorum that goes on without this server would declare it
+  // failed, which ends its sessions, so it starts again first. That fails the move.
+  result<void> guard_sessions() {
+    constexpr std::chrono::milliseconds absence_max{2500};  // gossip needs at least 5 s
+    if (phase() > move_phase::stopped)
+      return {};
+    for (const auto deadline = actors::steady_now() + absence_max; others_have_quorum();
+         cli::pause_for(std::chrono::milliseconds{50})) {
+      if (actors::steady_now() < deadline)
+        continue;
+      host_.record["Restarted"] = true;
+      const auto entered = enter(move_phase::prepared);
+      return entered ? host_.unit.start() : entered;
+    }
+    return {};
   }
 
   result<void> fetch() {
