@@ -25,9 +25,20 @@ void consul_callers::connect(const std::string& address) {
   one.rejection.clear();
 }
 
-void consul_callers::disconnect(const std::string& address) {
+void consul_callers::rename(const std::string& address, const std::string& before,
+                            const std::string& node) {
   const std::lock_guard lock(mutex_);
-  --by_address_.at(address).connections;
+  auto& nodes = by_address_.at(address).nodes;
+  nodes.extract(before);
+  if (!node.empty())
+    nodes.insert(node);
+}
+
+void consul_callers::disconnect(const std::string& address, const std::string& node) {
+  const std::lock_guard lock(mutex_);
+  auto& one = by_address_.at(address);
+  --one.connections;
+  one.nodes.extract(node);
 }
 
 void consul_callers::reject(const std::string& address, const std::string& why, time_point now) {
@@ -57,10 +68,16 @@ void consul_callers::add_to(messages::AgentProblemReport& report, time_point now
   const std::lock_guard lock(mutex_);
   expire(now);
   std::size_t bytes = 0;
+  const auto has_room = [&](std::size_t more) {
+    report.set_has_more_consul_callers(bytes + more >= report_bytes_max);
+    return !report.has_more_consul_callers();
+  };
   for (const bool has_problem : {true, false}) {  // so that the limit drops those that work
     for (const auto& [address, one] : by_address_) {
-      if (one.has_problem() != has_problem || bytes >= report_bytes_max)
+      if (one.has_problem() != has_problem)
         continue;
+      if (!has_room(0))
+        return;
       auto& added = *report.add_consul_callers();
       added.set_address(address);
       added.set_is_connected(one.connections > 0);
@@ -68,6 +85,12 @@ void consul_callers::add_to(messages::AgentProblemReport& report, time_point now
       for (const auto& [method, at] : one.unserved)
         added.add_unserved(method);
       bytes += added.ByteSizeLong();
+      for (const auto& node : one.nodes) {
+        if (!has_room(node.size()))
+          return;
+        added.add_nodes(node);
+        bytes += node.size() + 2;
+      }
     }
   }
 }

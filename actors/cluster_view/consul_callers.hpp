@@ -1,11 +1,11 @@
-// What a server has recently seen of Consul's agents, by IP address: their RPC names no node.
-// Thread-safe.
+// What a server has recently seen of Consul's agents, by IP address. Thread-safe.
 #pragma once
 
 #include <chrono>
 #include <cstddef>
 #include <map>
 #include <mutex>
+#include <set>
 #include <string>
 
 namespace troupe::messages {
@@ -29,7 +29,9 @@ class consul_callers {
   static constexpr std::chrono::minutes rejection_lifetime{10};
 
   void connect(const std::string& address);
-  void disconnect(const std::string& address);
+  // For one open connection. An empty name is none.
+  void rename(const std::string& address, const std::string& before, const std::string& node);
+  void disconnect(const std::string& address, const std::string& node = {});
   void reject(const std::string& address, const std::string& why, time_point now);
   void forget_rejections();
   void note_unserved(const std::string& address, const std::string& method, time_point now);
@@ -40,6 +42,7 @@ class consul_callers {
  private:
   struct history {
     std::size_t connections = 0;
+    std::multiset<std::string> nodes;
     std::string rejection;
     time_point rejected_at;
     std::map<std::string, time_point> unserved;

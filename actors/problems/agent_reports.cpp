@@ -99,7 +99,7 @@ void agent_reports::receive(const m::AgentProblemReport& report, steady_time now
 void agent_reports::review(const m::Members& members, steady_time now) {
   const auto limit =
       missed_reports_max * report_interval(static_cast<std::size_t>(members.members_size()));
-  consul.review(members);
+  consul.review(members, now);
   const auto before = std::exchange(heard_, {});
   for (const auto& member : members.members()) {
     if (member.status() != m::Member::ALIVE)

@@ -148,7 +148,7 @@ class check_grouping {
       case role::exclusion:
         return as("node_unresponsive", warning, " is unresponsive");
       case role::rejection:
-        return as("agent_rejected", critical, " runs Consul, and the servers reject it");
+        return as("agent_rejected", critical, " runs Consul, and no server serves it");
       case role::maintenance:
         return as("maintenance", maintenance, " is in maintenance");
       default:

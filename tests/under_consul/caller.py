@@ -73,11 +73,11 @@ def call(server, certificate, method, source="127.0.0.1", **arguments):
 
 
 @contextlib.contextmanager
-def connected(server, certificate):
+def connected(server, certificate, method="Status.Ping", **arguments):
     """A connection that stays open, as Consul's do. Wait with the function that it yields, which answers the pings."""
     with dial(server, certificate, ADDRESS) as connection:
-        send_call(connection, "Status.Ping")
-        assert receive_response(connection) == ("", {})
+        send_call(connection, method, **arguments)
+        assert receive_response(connection)[0] == ""
         connection.settimeout(0.1)
 
         def is_open():

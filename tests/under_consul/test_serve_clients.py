@@ -8,7 +8,7 @@ import time
 import pytest
 
 from support.access import ROOT, ask
-from support.agent import BINARY, has_logged
+from support.agent import BINARY, has_logged, wait_for
 from support.certificates import authority, openssl
 from support.dns import parse, query, udp_client
 from support.identity_provider import signing_key
@@ -154,6 +154,20 @@ def test_it_decides_as_troupes_client_does_though_its_own_default_is_allow(dc, c
         assert not sorted(decisions(consul, secret) ^ decisions(troupe, secret)), number
 
 
+def test_it_denies_what_the_servers_cannot_resolve_though_its_own_default_is_allow(clusters):
+    dc = clusters(1, SERVE, BINARY)
+    server, consul = dc.servers[0], client(dc, "c1", {"default_policy": "allow"}).run(CONSUL)
+    assert [status(consul, "GET", "agent/self", each) for each in (ROOT, "\xff", "x" * 100_000)] == [200, 403, 403]
+    secret, reader = dc.token(), dc.token('agent_prefix "" { policy = "read" }')
+    server.config["limits"] = {"request_limits": {"mode": "enforcing", "read_rate": 2}}
+    server.run(BINARY)
+    eventually(lambda: status(consul, "GET", "agent/self", reader) == 200, "its new connection")
+    refusals = [ask(consul, "GET", "/v1/agent/self", each) for n in range(100) for each in (secret, f"unknown-{n}")]
+    assert {each.status for each in refusals} == {403}
+    assert "Permission denied" in {each.text for each in refusals}, "no lookup has met the limit"
+    wait_for(lambda: status(consul, "GET", "agent/self", reader) == 200, TIMEOUT, 2, "a lookup within the limit")
+
+
 def test_it_follows_a_changed_policy_and_an_expired_token(dc, consul):
     policy = dc.api("PUT", "acl/policy", {"Name": "changing", "Rules": 'agent_prefix "" { policy = "read" }'})
     secret = dc.token(Policies=[{"ID": policy["ID"]}], ExpirationTTL="1m")
@@ -251,3 +265,30 @@ def test_a_host_that_returns_with_consul_is_healthy_only_while_it_is_served(clus
     consul.run(CONSUL).api("PUT", "agent/check/pass/service:web")
     eventually(lambda: passing(server, "web") == ["c1"], "the instance's return")
     all_clear(server)
+
+
+def test_at_a_shared_address_only_the_rejected_client_leaves_discovery(clusters, tmp_path):
+    dc = clusters(1, SERVE, BINARY, auto_encrypt=False)
+    server, wrong = dc.servers[0], authority(tmp_path / "other").sign("client")
+    quiet, restarted, returned = (
+        client(dc, name, bind_addr="127.0.0.1", disable_coordinates=True).run(CONSUL) for name in ("c1", "c2", "c3")
+    )
+    for each in (quiet, restarted, returned):
+        register(each, "web")
+    eventually(lambda: len(passing(server, "web")) == 3, "the instances")
+    returned.kill()
+    eventually(lambda: server.api("GET", "health/state/critical?filter=CheckID==serfHealth"), "its failure")
+    right = dict(returned.config["tls"]["internal_rpc"])
+    for each in (restarted, returned):
+        each.config["tls"]["internal_rpc"].update(cert_file=wrong["cert_file"], key_file=wrong["key_file"])
+        each.run(CONSUL, wait=False)
+
+    def has_only_the_quiet_one():
+        found = passing(server, "web")
+        assert "c1" in found and "c3" not in found
+        return found == ["c1"]
+
+    wait_for(has_only_the_quiet_one, 240, 0.2, "the restarted client's check")
+    returned.config["tls"]["internal_rpc"].update(right)
+    returned.run(CONSUL).api("PUT", "agent/check/pass/service:web")
+    eventually(lambda: passing(server, "web") == ["c1", "c3"], "the instance's return")

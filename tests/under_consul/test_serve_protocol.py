@@ -146,6 +146,44 @@ def test_a_token_resolves_to_one_policy_that_leaves_nothing_to_the_clients_defau
     assert "do not serve" in call(server, certificate, "ACL.TokenRead", **unknown | {"Token": ROOT})[0]
 
 
+def test_a_failed_lookup_is_no_error_that_would_leave_the_decision_to_the_client(clusters):
+    dc = start(clusters)
+    server, certificate = dc.servers[0], dc.authority.sign("client")
+    policy = resolve(server, certificate, ROOT)[1]
+    server.config["limits"] = {"request_limits": {"mode": "enforcing", "read_rate": 0.001}}
+    server.run(BINARY, wait=False)
+    eventually(lambda: "rate limit" in (call(server, certificate, "KVS.Get", Key="a", Token=ROOT) or [""])[0], "the limit")
+    lookup = {"Token": ROOT, "AllowStale": True}
+    roles = set()
+    for _ in range(2):
+        error, found = call(server, certificate, "ACL.TokenRead", TokenID=ROOT, TokenIDType="secret", **lookup)
+        assert error == "" and set(found["Token"]) == {"SecretID", "Roles"}
+        roles |= {each["ID"] for each in found["Token"]["Roles"]}
+    assert len(roles) == 2
+    assert "Permission denied" in call(server, certificate, "ACL.RoleResolve", RoleIDs=list(roles), **lookup)[0]
+    assert "Permission denied" in call(server, certificate, "ACL.PolicyResolve", PolicyIDs=[policy], **lookup)[0]
+
+
+def test_of_two_clients_at_one_address_only_the_one_that_syncs_returns_to_health(clusters):
+    dc = start(clusters)
+    certificate = dc.authority.sign("client")
+    with contextlib.ExitStack() as stack:
+        for node in ("c1", "c2"):
+            with gossiping(dc, node) as member:
+                eventually(lambda node=node: checks_of(dc, node), "its node")
+                member.kill()
+        for node in ("c1", "c2"):
+            eventually(lambda node=node: checks_of(dc, node)["serfHealth"]["Status"] == "critical", "its failure")
+            stack.enter_context(gossiping(dc, node))
+            rows = eventually(lambda node=node: (now := checks_of(dc, node))["serfHealth"]["Status"] == "passing" and now, "its return")
+            assert rows["_agent_rejected"]["CreateIndex"] == rows["serfHealth"]["ModifyIndex"]
+        # Only the second is a full sync.
+        others = stack.enter_context(connected(dc.servers[0], certificate, "Catalog.NodeServiceList", Node="c2"))
+        own = stack.enter_context(connected(dc.servers[0], certificate, "Catalog.NodeServiceList", Node="c1", MaxStaleDuration=2 * 10**9))
+        eventually(lambda: others() and own() and is_healthy(dc), "the check's removal")
+        assert "_agent_rejected" in checks_of(dc, "c2")
+
+
 def http2_frame(kind, flags, stream, payload=b""):
     return struct.pack(">I", len(payload))[1:] + struct.pack(">BBI", kind, flags, stream) + payload
 

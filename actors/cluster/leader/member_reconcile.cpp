@@ -189,12 +189,6 @@ std::vector<messages::Command> owned_tag_removals(const member_rows& rows) {
   return removals;
 }
 
-bool is_shown_as_failed(const member_rows& rows) {
-  return std::ranges::any_of(rows.checks.checks(), [](const HealthCheck& row) {
-    return row.check_id() == serf_health_id && row.status() == "critical";
-  });
-}
-
 std::optional<messages::Command> reconcile_left(const Member& member, const member_rows& rows,
                                                 const Node& self) {
   // A leader that is on its way out is its successor's to remove.
@@ -207,6 +201,12 @@ std::optional<messages::Command> reconcile_left(const Member& member, const memb
 }
 
 }  // namespace
+
+bool is_shown_as_failed(const member_rows& rows) {
+  return std::ranges::any_of(rows.checks.checks(), [](const HealthCheck& row) {
+    return row.check_id() == serf_health_id && row.status() == "critical";
+  });
+}
 
 Member left_member(const std::string& name) {
   Member member;

@@ -22,6 +22,8 @@ struct member_rows {
   messages::HealthChecks checks;
 };
 
+bool is_shown_as_failed(const member_rows& rows);
+
 // The command that brings the catalog in line; none if it is. `self` is this server as it sees
 // itself: of the other nodes address tags and meta are their own to keep.
 std::optional<messages::Command> reconcile_member(const messages::Member& member,

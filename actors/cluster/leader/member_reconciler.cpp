@@ -146,7 +146,7 @@ std::vector<member_update> member_reconciler::next(const storage::read_transacti
     std::vector<messages::Command> steps;
     if (member && !names_.has_another(*member, rows)) {
       steps = steps_for(catalog, *member, rows, self_);
-      if (const auto rejection = rejection_of(*member))
+      if (const auto rejection = rejection_of(*member, rows))
         reconcile_rejection(*member, rows, *rejection, steps);
     }
     if (catalog.failed()) {
@@ -185,7 +185,8 @@ std::optional<Member> member_reconciler::member_of(const std::string& name, cons
 
 // Empty: it is not rejected. None: the catalog stays as it is, so that an election or a server's
 // restart makes no rejected client healthy.
-std::optional<std::string> member_reconciler::rejection_of(const Member& member) const {
+std::optional<std::string> member_reconciler::rejection_of(const Member& member,
+                                                           const member_rows& rows) const {
   if (options_.keeps_saved_health ||
       (member.status() != Member::ALIVE && member.status() != Member::LEAVING))
     return std::nullopt;
@@ -194,10 +195,12 @@ std::optional<std::string> member_reconciler::rejection_of(const Member& member)
   if (serving_consul_.empty())
     return "No live server has serve_consul set";
   const auto verdicts = options_.consul_verdicts ? options_.consul_verdicts->load() : nullptr;
-  if (!verdicts || !verdicts->contains(member.name()))
-    return std::nullopt;
-  const auto& why = verdicts->at(member.name());
-  return why.empty() ? why : "The servers reject its connections: " + why;
+  if (verdicts && verdicts->contains(member.name()))
+    return verdicts->at(member.name());
+  // Its checks have their status from before the failure. Its first sync removes this one.
+  if (is_shown_as_failed(rows))
+    return "It has returned, and no server has its connection yet. If that lasts, see its log";
+  return std::nullopt;
 }
 
 void member_reconciler::on_outcome(const std::string& name, bool succeeded) {

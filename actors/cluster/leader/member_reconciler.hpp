@@ -91,7 +91,8 @@ class member_reconciler {
   void take_member(const messages::Member& member, bool is_reaped);
   std::optional<messages::Member> member_of(const std::string& name, const member_rows& rows,
                                             time_point now) const;
-  std::optional<std::string> rejection_of(const messages::Member& member) const;
+  std::optional<std::string> rejection_of(const messages::Member& member,
+                                          const member_rows& rows) const;
 
   reconcile_options options_;
   messages::Node self_;

@@ -28,6 +28,9 @@ struct open_call {
   std::uint64_t sequence = 0;
   const Message* empty_response = nullptr;
   result_encoder encode = nullptr;
+  std::optional<call_result> on_failure = std::nullopt;
+
+  call_result failed(const m::failure& why) const { return on_failure.value_or(why); }
 
   call_result encode_body(const std::string& content) const {
     const std::unique_ptr<Message> parsed(empty_response->New());
@@ -35,7 +38,7 @@ struct open_call {
     if (!parsed->ParseFromString(content) ||
         !completes(fault_area::rpc, "a response to Consul",
                    [&] { body = encode_result(encode, *parsed); }))
-      return internal_error();
+      return failed(internal_error());
     return body;
   }
 };
@@ -84,7 +87,7 @@ class inbound_connection final : public session_socket {
         caller_(std::move(caller)) {
     caller_.options.callers->connect(caller_.address);
   }
-  ~inbound_connection() override { caller_.options.callers->disconnect(caller_.address); }
+  ~inbound_connection() override { caller_.options.callers->disconnect(caller_.address, node_); }
   inbound_connection(const inbound_connection&) = delete;
   inbound_connection& operator=(const inbound_connection&) = delete;
 
@@ -138,11 +141,15 @@ class inbound_connection final : public session_socket {
       return respond({stream}, parts.error());
     const auto& head = parts->items.at(0);
     open_call call{stream, head["Seq"].bits};
-    if (head["ServiceMethod"].bytes == "Status.Ping")
+    const auto& method = head["ServiceMethod"].bytes;
+    if (method == "Status.Ping")
       return respond(call, to_bytes(object()));
+    if (const auto node = syncing_node(method, parts->items.at(1)); !node.empty())
+      caller_.options.callers->rename(caller_.address, std::exchange(node_, node), node);
+    call.on_failure = denial_on_failure(method, parts->items.at(1), new_query_ticket());
     const auto ticket = caller_.add_request(*parts, call, frame);
     if (!ticket)
-      return respond(call, ticket.error());
+      return respond(call, call.failed(ticket.error()));
     tickets_[stream] = *ticket;
     calls_[*ticket] = std::move(call);
   }
@@ -154,7 +161,7 @@ class inbound_connection final : public session_socket {
     const auto& call = ended.mapped();
     tickets_.erase(call.stream);
     if (response.has_failure())
-      return respond(call, link::decode_failure(response.failure()));
+      return respond(call, call.failed(link::decode_failure(response.failure())));
     const auto body = std::make_shared<call_result>(std::move(*response.mutable_content()));
     const auto work = [call, body] { *body = call.encode_body(**body); };
     const auto done = [this, alive = shared_from_this(), call, body] { respond(call, *body); };
@@ -184,6 +191,7 @@ class inbound_connection final : public session_socket {
 
   io_thread& home_;
   inbound_caller caller_;
+  std::string node_;                                // empty until its first full sync
   std::map<std::uint64_t, open_call> calls_;        // by ticket
   std::map<std::uint32_t, std::uint64_t> tickets_;  // by stream
   bool was_backlogged_ = false;

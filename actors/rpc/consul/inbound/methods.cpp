@@ -24,6 +24,7 @@
 #include "messages/prepared_query/query.pb.h"
 #include "messages/proposal.pb.h"
 #include "messages/session/session.pb.h"
+#include "messages/text/utf8.hpp"
 #include "messages/txn/txn.pb.h"
 
 namespace troupe::actors::consul {
@@ -462,7 +463,7 @@ method_table make_served_methods() {
       {"Coordinate.Update", serve_coordinate},
       {"ACL.TokenRead", serve_token_read},
       {"ACL.PolicyResolve", serve_policy_resolution},
-      // Only a token that the client has cached from Consul's servers has roles.
+      // Roles come only from Consul's servers, and from denial_on_failure().
       {"ACL.RoleResolve", [](const value&) -> translation { return outdated_token(); }},
       {"ACL.Login", serve_login},
       {"ACL.Logout", serve_logout},
@@ -528,6 +529,31 @@ translation translate_call(const std::string& method, const value& arguments,
       !added)
     return added.error();
   return made;
+}
+
+std::string syncing_node(const std::string& method, const value& arguments) {
+  constexpr std::uint64_t sync_staleness_ns = 2'000'000'000;
+  constexpr std::size_t name_bytes_max = 256;
+  if (method != "Catalog.NodeServiceList" ||
+      arguments["MaxStaleDuration"].bits != sync_staleness_ns)
+    return {};
+  const auto& node = arguments["Node"].bytes;
+  return node.size() <= name_bytes_max && m::is_utf8(node) ? node : "";
+}
+
+std::optional<call_result> denial_on_failure(const std::string& method, const value& arguments,
+                                             std::uint64_t unique) {
+  if (method == "ACL.PolicyResolve" || method == "ACL.RoleResolve")
+    return outdated_token();
+  const auto& secret = arguments["TokenID"].bytes;
+  if (method != "ACL.TokenRead" || arguments["AllowStale"].is_zero() ||
+      arguments["TokenIDType"].bytes != "secret" || secret != arguments["Token"].bytes)
+    return std::nullopt;
+  // A token with only a role, which never resolves. It is a new one each time, since the client
+  // would also cache a role as empty if that call were lost.
+  const auto role = object({{"ID", "unresolved-" + std::to_string(unique)}});
+  return to_bytes(
+      object({{"Token", object({{"SecretID", secret}, {"Roles", array(std::array{role})}})}}));
 }
 
 call_result encode_result(const result_encoder& encode, const Message& response) {

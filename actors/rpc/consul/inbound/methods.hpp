@@ -3,6 +3,7 @@
 
 #include <functional>
 #include <memory>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -32,6 +33,16 @@ inline constexpr std::string_view auto_encrypt_method = "AutoEncrypt.Sign";
 // Fails with errc::unknown_request for what is not served.
 m::result<translated_call> translate_call(const std::string& method, const value& arguments,
                                           const trust_source& trust);
+// The caller's node if this call begins its full sync, and otherwise nothing. No other call tells
+// a client's own node from one that its API's user has named.
+std::string syncing_node(const std::string& method, const value& arguments);
+
+// For a token or policy lookup, what to send if it fails for any cause. After an ordinary error,
+// Consul's client would decide by its own default_policy, which is allow unless it is set, and
+// would cache the policy as empty for good. After this it retries, and then denies.
+std::optional<call_result> denial_on_failure(const std::string& method, const value& arguments,
+                                             std::uint64_t unique);
+
 // Adds the response's query meta.
 call_result encode_result(const result_encoder& encode, const Message& response);
 

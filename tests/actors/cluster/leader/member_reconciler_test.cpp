@@ -155,6 +155,29 @@ TEST(member_reconciler, a_consul_client_is_not_healthy_after_any_step_until_it_i
   EXPECT_FALSE(is_marked_rejected(one));
 }
 
+TEST(member_reconciler, a_consul_client_that_returns_is_not_healthy_before_it_is_served) {
+  for (const bool is_connected : {false, true}) {
+    const auto verdicts = std::make_shared<latest<m::consul_verdicts>>();
+    reconcile_options options;
+    options.consul_verdicts = verdicts;
+    leader one;
+    one.core = {options, leader_node(), one.now};
+    hear_tags(one, "s", {{"role", "consul"}, {m::serves_consul_tag, "1"}});
+    hear_tags(one, "a", {{"role", "node"}, {"build", "1.14.11:abc"}});
+    one.run_round();
+    EXPECT_FALSE(is_marked_rejected(one));
+    one.hear(m::MemberEvent::FAILED, "a");
+    one.settle();
+    ASSERT_EQ(one.health().at("a"), "critical");
+    if (is_connected)
+      verdicts->store(std::make_shared<m::consul_verdicts>(m::consul_verdicts{{"a", ""}}));
+    hear_tags(one, "a", {{"role", "node"}, {"build", "1.14.11:abc"}});
+    one.run_round();
+    EXPECT_EQ(one.health().at("a"), "passing");
+    EXPECT_EQ(is_marked_rejected(one), !is_connected);
+  }
+}
+
 TEST(member_reconciler, a_drill_marks_no_consul_client) {
   reconcile_options options;
   options.keeps_saved_health = true;
