@@ -67,6 +67,8 @@ class answer:
 class agent:
     """agent(...) starts; close() ends it; kill() is kill -9; start() again is a restart."""
 
+    is_new_cluster = False
+
     def __init__(self, *flags, config=None, data_dir=None, server=True, environment=None, port=None, wait=True,
                  under=(), binary=BINARY):
         self.port = port or free_port()
@@ -88,10 +90,9 @@ class agent:
             self.command += ["-server", "-bootstrap-expect=1"]
         self.environment = {**os.environ, **(environment or {})}
         self.process = None
-        is_new_cluster = server and not self.data_dir.exists() and not any("snapshot" in str(each) or "drill" in str(each) for each in flags)
+        has_state = self.data_dir.exists() or any(word in str(each) for each in flags for word in ("snapshot", "drill"))
+        self.is_new_cluster = server and binary == BINARY and not has_state and "bootstrap_snapshot" not in settings
         self.start(wait)
-        if wait and is_new_cluster and binary == BINARY:
-            wait_for(self.has_registered_itself, what="its node in the catalog")
 
     def start(self, wait=True):
         self.log = open(self.home / "log", "ab")
@@ -114,6 +115,8 @@ class agent:
 
     def wait_for_leader(self):
         wait_for(self.has_leader, what="a leader")
+        if self.is_new_cluster:
+            wait_for(self.has_registered_itself, what="its node in the catalog")
 
     def has_leader(self):
         assert self.process.poll() is None, "the agent ended:\n" + self.log_text()
