@@ -65,7 +65,7 @@ void consul_clients::review(const m::Members& members, steady_time now) {
   }
   const bool is_complete = gather(servers);
   const auto limit = silence_max(static_cast<std::size_t>(members.members_size()));
-  const auto before = std::exchange(verdicts_, {});
+  verdicts_.clear();
   const auto since = std::exchange(unconnected_since_, {});
   for (const auto* client : clients) {
     const auto& node = client->name();
@@ -88,9 +88,6 @@ void consul_clients::review(const m::Members& members, steady_time now) {
     else if (now - began > limit)
       verdicts_[node] = fmt::format(
           "No server has had its connection for {} minutes. See the client's log", limit.count());
-    // Consul closes idle connections, and every changed verdict costs the leader a round.
-    else if (seen.rejections == 0 && before.contains(node) && before.at(node).empty())
-      verdicts_[node] = "";
   }
 }
 

@@ -43,3 +43,25 @@ def test_a_rejected_client_stays_out_across_a_power_loss_and_returns_once_a_serv
         with connected(types.SimpleNamespace(config={"bind_addr": "127.0.0.5"}, ports=dc.ports), None) as is_open:
             wait_for(lambda: is_open() and is_discovered(), SECONDS, what="its instance")
         all_clear(dc.client)
+
+
+def test_a_client_that_returns_stays_out_until_it_connects_and_needs_no_operator(agents):
+    dc = datacenter(agents, {"server_stabilization_time": "100ms"})
+    dc.add(5, "serving", "-server", "-serve-consul")
+
+    def checks():
+        return {each["CheckID"]: each["Status"] for each in dc.client.get("/v1/health/node/left").json()}
+
+    def join(stack):
+        member = stack.enter_context(contextlib.closing(serf_member("left", ADDRESS, tags=client_tags("left"))))
+        member.run("join", f"127.0.0.5:{dc.ports['serf_lan']}")
+        return member, wait_for(lambda: (now := checks()).get("serfHealth") == "passing" and now, SECONDS, what="its node")
+
+    wait_for(lambda: "serving" in voters(dc.client), SECONDS, what="the new server's vote")
+    with contextlib.ExitStack() as stack:
+        member, first = join(stack)
+        member.kill()
+        wait_for(lambda: checks()["serfHealth"] == "critical", SECONDS, what="its failure")
+        assert (first, join(stack)[1]) == ({"serfHealth": "passing"}, {"serfHealth": "passing", "_agent_rejected": "critical"})
+        with connected(types.SimpleNamespace(config={"bind_addr": "127.0.0.5"}, ports=dc.ports), None) as is_open:
+            wait_for(lambda: is_open() and checks() == first, SECONDS, what="the check's removal")

@@ -84,7 +84,7 @@ TEST(consul_clients, behind_nat_only_the_client_without_a_connection_is_rejected
     dc.servers["s2"].connect(source);
     dc.servers["s2"].rename(source, "", "c1");
     dc.servers["s1"].disconnect(source, "c2");
-    EXPECT_EQ(dc.review(), (m::consul_verdicts{{"c1", ""}, {"c2", ""}}));
+    EXPECT_EQ(dc.review(), (m::consul_verdicts{{"c1", ""}}));
     dc.now += 4min;
     EXPECT_NE(dc.review().at("c2"), "");
   }
