@@ -275,6 +275,11 @@ def test_a_datacenter_moves_and_returns_while_its_mesh_serves(hosts, mesh, tmp_p
             eventually(lambda: {call(port).app for _ in range(10)} == {"api-c1", "api-c2"}, "traffic to both instances")
 
     def is_passing(host):
+        # Consul registers a sidecar again, with a critical check, once it has merged the central configuration.
+        proxies = [each["Proxy"] for each in dc.api("GET", f"catalog/node-services/{host.name}")["Services"] if each.get("Kind")]
+        own = [each["Proxy"] for each in api(host, "GET", "agent/services", token=dc.root).values() if each.get("Kind")]
+        if not all("protocol" in each.get("Config", {}) for each in proxies + own):
+            return False
         checks = [*api(host, "GET", "agent/checks", token=dc.root).values(), *dc.api("GET", f"health/node/{host.name}")]
         return all(each["Status"] == "passing" for each in checks)
 
