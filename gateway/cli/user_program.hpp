@@ -7,7 +7,7 @@
 #include <string>
 #include <vector>
 
-#include "actors/health_prober/probes/child_process.hpp"
+#include "actors/system/child_process.hpp"
 #include "messages/result.hpp"
 
 namespace troupe::gateway::cli {

@@ -11,10 +11,10 @@ using messages::result;
 result<snapshot_store::saved> snapshot_bucket::save(const fill_file& write,
                                                     const std::string& datacenter,
                                                     std::int64_t unix_now_s) {
-  const auto file = nameless_file::make(scratch_);
+  const auto file = nameless_file::make(filter_.scratch);
   if (!file)
     return file.error();
-  auto facts = write_and_verify(file->path(), write);
+  auto facts = write_and_verify(file->path(), write, filter_);
   if (!facts)
     return facts.error();
   const auto name = saved_name(datacenter, unix_now_s, facts->index());

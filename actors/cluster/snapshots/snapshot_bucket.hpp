@@ -7,15 +7,16 @@
 #include <vector>
 
 #include "actors/cluster/snapshots/s3_bucket.hpp"
+#include "actors/cluster/snapshots/snapshot_filter.hpp"
 #include "actors/cluster/snapshots/snapshot_store.hpp"
 
 namespace troupe::actors::snapshots {
 
 class snapshot_bucket final : public snapshot_store {
  public:
-  // `scratch`: a folder where a file may stand until it has been sent.
-  snapshot_bucket(s3_bucket bucket, std::filesystem::path scratch)
-      : bucket_(std::move(bucket)), scratch_(std::move(scratch)) {}
+  // A file waits in the filter's scratch folder until it has been sent, also without a command.
+  snapshot_bucket(s3_bucket bucket, snapshot_filter filter)
+      : bucket_(std::move(bucket)), filter_(std::move(filter)) {}
 
   messages::result<saved> save(const fill_file& write, const std::string& datacenter,
                                std::int64_t unix_now_s) override;
@@ -25,7 +26,7 @@ class snapshot_bucket final : public snapshot_store {
 
  private:
   s3_bucket bucket_;
-  std::filesystem::path scratch_;
+  snapshot_filter filter_;
 };
 
 }  // namespace troupe::actors::snapshots

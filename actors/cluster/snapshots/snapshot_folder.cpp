@@ -27,7 +27,7 @@ namespace {
 
 constexpr int private_mode = 0600;  // it holds secrets
 
-result<messages::ArchiveFacts> fill(const fs::path& file, const fill_file& write) {
+result<void> fill(const fs::path& file, const fill_file& write) {
   const storage::owned_descriptor out(
       ::open(file.c_str(), O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, private_mode));
   if (!out.valid())
@@ -36,7 +36,24 @@ result<messages::ArchiveFacts> fill(const fs::path& file, const fill_file& write
     return written.error();
   if (::fsync(out.value()) != 0)
     return file_failure(errno, "syncing", file);
-  return storage::consul::verify_any_archive(file);
+  return {};
+}
+
+result<messages::ArchiveFacts> fill_and_verify(const fs::path& file, const fill_file& write,
+                                               const snapshot_filter& filter) {
+  if (filter.command.empty()) {
+    const auto written = fill(file, write);
+    return written ? storage::consul::verify_any_archive(file) : written.error();
+  }
+  const auto plain = nameless_file::make(filter.scratch);
+  const auto written = plain ? write(plain->descriptor()) : plain.error();
+  auto facts = written ? storage::consul::verify_any_archive(plain->path()) : written.error();
+  const auto filtered =
+      facts ? fill(file, [&](int into) { return run_filter(filter, plain->path(), into); })
+            : facts.error();
+  if (!filtered)
+    return filtered.error();
+  return facts;
 }
 
 // Under the systemd unit the bare errno would point at the disk.
@@ -60,8 +77,9 @@ bool lock_for_writing(int descriptor, const fs::path& file) {
 
 }  // namespace
 
-result<messages::ArchiveFacts> write_and_verify(const fs::path& file, const fill_file& write) {
-  auto facts = fill(file, write);
+result<messages::ArchiveFacts> write_and_verify(const fs::path& file, const fill_file& write,
+                                                const snapshot_filter& filter) {
+  auto facts = fill_and_verify(file, write, filter);
   if (!facts) {
     std::error_code ignored;
     fs::remove(file, ignored);
@@ -83,7 +101,7 @@ result<snapshot_store::saved> snapshot_folder::save(const fill_file& write,
     return folder_failure(errno, "writing", unfinished);
   if (!lock_for_writing(lock.value(), unfinished))
     return failure{errc::conflict, "another process is writing " + unfinished.string()};
-  auto facts = write_and_verify(unfinished, write);
+  auto facts = write_and_verify(unfinished, write, filter_);
   if (!facts)
     return facts.error();
   const auto name = saved_name(datacenter, unix_now_s, facts->index());

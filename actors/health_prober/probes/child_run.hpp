@@ -12,7 +12,7 @@
 #include <boost/asio/io_context.hpp>
 #include <boost/asio/posix/stream_descriptor.hpp>
 
-#include "actors/health_prober/probes/child_process.hpp"
+#include "actors/system/child_process.hpp"
 #include "messages/result.hpp"
 
 namespace troupe::actors {

@@ -5,9 +5,9 @@
 
 #include <memory>
 
-#include "actors/health_prober/probes/child_process.hpp"
 #include "actors/health_prober/probes/probe.hpp"
 #include "actors/health_prober/probes/probe_environment.hpp"
+#include "actors/system/child_process.hpp"
 
 namespace troupe::actors {
 

@@ -183,6 +183,7 @@ messages::result<std::unique_ptr<development_directory>> prepare_drill(agent_con
     return exported.error();
   with.out(*exported);
   config.source.mutable_bootstrap_snapshot()->set_path(file);
+  config.source.mutable_bootstrap_snapshot()->clear_filter();
   return folder;
 }
 

@@ -42,6 +42,9 @@ using messages::errc;
 using messages::failure;
 using messages::result;
 
+constexpr const char* encrypt_help =
+    "Shell command that encrypts the snapshot, such as 'age -r PUBLIC_KEY'.";
+
 // -- save --------------------------------------------------------------------------------
 
 // "backup.snap" with "version,dc": "backup-1.22.7-dc1.snap".
@@ -68,10 +71,16 @@ result<std::string> with_parts(const api_client& client, const fs::path& file,
   return name + file.extension().string();
 }
 
-result<messages::ArchiveFacts> save_to(const api_client& client, const std::string& file) {
+result<messages::ArchiveFacts> save_to(const api_client& client, const std::string& file,
+                                       const std::optional<std::string>& filter_line) {
+  auto filter = filter_of_flag(filter_line);
+  if (!filter)
+    return filter.error();
+  if (::isatty(STDIN_FILENO) == 1)
+    filter->stall_timeout = {};  // it may prompt for a passphrase
   const std::string unverified = file + ".unverified";
   auto facts = actors::snapshots::write_and_verify(
-      unverified, [&](int into) { return download_snapshot(client, into); });
+      unverified, [&](int into) { return download_snapshot(client, into); }, *filter);
   if (facts && ::rename(unverified.c_str(), file.c_str()) != 0) {
     const auto why = storage::file_failure(errno, "writing", file);
     std::error_code ignored;
@@ -83,15 +92,17 @@ result<messages::ArchiveFacts> save_to(const api_client& client, const std::stri
 
 int save_snapshot(command_context& ctx) {
   std::string parts;
-  ctx.flags.add(
-      "append-filename", &parts,
-      "Comma-separated agent properties to append to the file name: version, dc, node, status.");
+  std::optional<std::string> filter;
+  ctx.flags.add("filter", &filter, encrypt_help)
+      .add("append-filename", &parts,
+           "Comma-separated agent properties to append to the file name: version, dc, node, "
+           "status.");
   if (const auto done = ctx.parse())
     return *done;
   const auto& given = ctx.flags.rest().front();
   const auto file = with_parts(ctx.client, given, parts);
   const auto saved =
-      file ? save_to(ctx.client, *file) : result<messages::ArchiveFacts>(file.error());
+      file ? save_to(ctx.client, *file, filter) : result<messages::ArchiveFacts>(file.error());
   if (!saved) {
     auto why = saved.error();
     // With ACLs, a server whose state is incomplete cannot even check the token.
@@ -112,6 +123,7 @@ int restore_snapshot(command_context& ctx) {
   bool force = false;
   std::vector<std::string> accepted_losses;
   snapshot_target target{&ctx.client};
+  add_decrypt_flag(ctx, target);
   ctx.flags
       .add("accept-loss", &accepted_losses,
            "Restore a Consul snapshot despite the loss with this ID, which `snapshot inspect` "
@@ -221,7 +233,9 @@ void run_schedule(api_client client, actors::snapshots::schedule_settings settin
 
 int run_snapshot_agent(command_context& ctx) {
   saved_snapshot_options wanted{.path = {}, .s3 = s3_settings_of_environment(), .keep = 30};
+  std::optional<std::string> filter_line;
   ctx.flags.add("path", &wanted.path, "Directory to save snapshots in.")
+      .add("filter", &filter_line, encrypt_help)
       .add("aws-s3-bucket", &wanted.s3.bucket, "S3 bucket to save snapshots in, instead of -path.")
       .add("aws-s3-region", &wanted.s3.region, "Region of the S3 bucket.")
       .shown_default(actors::snapshots::s3_settings{}.region)
@@ -249,7 +263,7 @@ int run_snapshot_agent(command_context& ctx) {
       .variable("AWS_SESSION_TOKEN", "Session token of temporary AWS credentials.")
       .variable("AWS_PROFILE", "Profile in the shared AWS credentials file.")
       .variable("AWS_CA_BUNDLE", "CA certificate file for the S3 endpoint.")
-      .variable("TMPDIR", "Directory for snapshots before their upload.");
+      .variable("TMPDIR", "Directory for snapshots before their filter or upload.");
   if (const auto done = ctx.parse())
     return *done;
   if (wanted.path.empty() == wanted.s3.bucket.empty())
@@ -259,7 +273,11 @@ int run_snapshot_agent(command_context& ctx) {
         "Error: -interval must be at least 1s, and -keep-for must not be negative");
   if (!wanted.s3.kms_key.empty() && !wanted.s3.enable_kms)
     return ctx.usage_error("Error: -aws-s3-kms-key needs -aws-s3-enable-kms");
-  fs::path scratch;
+  const auto filter = filter_of_flag(filter_line);
+  if (!filter)
+    return ctx.usage_error("Error: " + filter.error().detail);
+  wanted.filter = filter->command;
+  fs::path scratch = filter->scratch;
   if (!wanted.s3.bucket.empty()) {
     const auto sources =
         actors::snapshots::credential_sources(wanted.s3, actors::snapshots::process_environment);
@@ -300,7 +318,7 @@ std::vector<command> snapshot_commands() {
        "$0 snapshot inspect backup.snap\n$0 snapshot inspect -kvdetails -kvdepth=1 backup.snap",
        inspect_snapshot},
       {"snapshot decode", "Print the records of a snapshot file as JSON",
-       gateway::cli::syntax::strict("FILE"),
+       gateway::cli::syntax::strict("[options] FILE"),
        "Prints each record of a snapshot file as one line of JSON. The output includes secrets.",
        "$0 snapshot decode backup.snap", decode_snapshot},
       {"snapshot agent", "Save snapshots on a schedule", gateway::cli::syntax::strict("[options]"),

@@ -160,6 +160,8 @@ std::string as_json(const ArchiveFacts& facts, const std::string& datacenter,
 
 int inspect_snapshot(command_context& ctx) {
   inspect_options options;
+  snapshot_target target;
+  add_decrypt_flag(ctx, target);
   ctx.flags.add("format", &options.format, "Output format: pretty or json.")
       .add("kvdetails", &options.kv_details, "Also show KV usage by key prefix.")
       .add("kvdepth", &options.kv_depth,
@@ -170,7 +172,7 @@ int inspect_snapshot(command_context& ctx) {
   const auto& name = ctx.flags.rest().front();
   if (options.format != "pretty" && options.format != "json")
     return ctx.fail(fmt::format("Unknown format: {}", options.format));
-  const auto source = open_snapshot_source(name, ctx);
+  const auto source = open_snapshot_source(name, ctx, target);
   auto file = source ? archive_reader::open(source->path) : source.error();
   const auto keys = file ? keys_in(**file, options) : result<std::vector<totals>>(file.error());
   if (!keys)
@@ -196,10 +198,12 @@ int inspect_snapshot(command_context& ctx) {
 }
 
 int decode_snapshot(command_context& ctx) {
+  snapshot_target target;
+  add_decrypt_flag(ctx, target);
   if (const auto done = ctx.parse_without_client())
     return *done;
   const auto& name = ctx.flags.rest().front();
-  const auto source = open_snapshot_source(name, ctx);
+  const auto source = open_snapshot_source(name, ctx, target);
   auto file = source ? archive_reader::open(source->path) : source.error();
   if (!file)
     return failed_request(ctx, "Error reading snapshot", file.error());

@@ -61,6 +61,22 @@ messages::result<snapshot_source> copy_if_stream(const std::string& file) {
   return snapshot_source{std::move(path), *std::move(copy), std::nullopt};
 }
 
+messages::result<snapshot_source> open_plaintext(const std::string& file,
+                                                 const std::optional<std::string>& line) {
+  auto filter = filter_of_flag(line);
+  if (!filter)
+    return filter.error();
+  filter->stall_timeout = {};  // it may wait for a passphrase
+  auto plain = actors::snapshots::decrypt_snapshot(*filter, file, "-filter");
+  if (!plain)
+    return plain.error();
+  auto& made = *plain;
+  if (!made)
+    return copy_if_stream(file);
+  auto path = made->path();
+  return snapshot_source{std::move(path), std::move(made), std::nullopt};
+}
+
 messages::result<std::string> target_datacenter(const gateway::cli::api_client& client) {
   if (!client.datacenter().empty())
     return client.datacenter();
@@ -79,6 +95,23 @@ messages::result<std::string> target_datacenter(const gateway::cli::api_client& 
 
 }  // namespace
 
+void add_decrypt_flag(gateway::cli::command_context& ctx, snapshot_target& target) {
+  ctx.flags.add("filter", &target.filter,
+                "Shell command that decrypts the snapshot, such as 'age -d -i key.txt'.");
+}
+
+messages::result<actors::snapshots::snapshot_filter> filter_of_flag(
+    const std::optional<std::string>& line) {
+  if (!line)
+    return actors::snapshots::snapshot_filter();
+  if (line->empty())
+    return messages::failure{messages::errc::bad_request, "-filter is empty"};
+  const auto scratch = temporary_directory();
+  if (!scratch)
+    return scratch.error();
+  return actors::snapshots::snapshot_filter{actors::snapshots::shell_command(*line), *scratch};
+}
+
 messages::result<void> download_snapshot(const gateway::cli::api_client& client, int into,
                                          const std::function<void()>& on_progress) {
   std::string broken;
@@ -96,8 +129,7 @@ messages::result<void> download_snapshot(const gateway::cli::api_client& client,
 messages::result<snapshot_source> open_snapshot_source(const std::string& file,
                                                        const gateway::cli::terminal& with,
                                                        const snapshot_target& target) {
-  auto given = copy_if_stream(file);
-
+  auto given = open_plaintext(file, target.filter);
   if (!given || !storage::consul::is_snapshot(given->path))
     return given;
   if (target.is_restored && target.client != nullptr && has_consul_servers(*target.client)) {

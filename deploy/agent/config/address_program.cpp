@@ -14,8 +14,8 @@
 
 #include "actors/gossip_member/endpoint.hpp"
 #include "actors/gossip_member/gossip_member_join.hpp"
-#include "actors/health_prober/probes/child_process.hpp"
 #include "actors/runtime/outside.hpp"
+#include "actors/system/child_process.hpp"
 #include "deploy/agent/config/agent_addresses.hpp"
 #include "messages/go_compat/go_quote.hpp"
 

@@ -132,8 +132,12 @@ void take_connect(agent_config& to) {
   const auto& ca = connect.ca_config().fields();
   if (const auto id = ca.find("cluster_id"); id != ca.end())
     to.connect_cluster_id = id->second.string_value();
-  if (connect.has_ca_provider() && connect.ca_provider() != "consul")
+  if (connect.has_ca_provider() && connect.ca_provider() != "consul") {
+    to.warnings.emplace_back(
+        "connect.ca_provider: the built-in CA is used. To put it under your own root, have that "
+        "sign the request of `troupe connect ca csr`");
     return;
+  }
   const auto read = messages::from_json(messages::to_json(connect.ca_config()), to.connect_ca,
                                         {.snake_case = true, .ignore_unknown = true});
   if (read)

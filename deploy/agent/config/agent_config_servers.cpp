@@ -27,7 +27,7 @@ result<void> take_bootstrap(agent_config& to) {
   to.disposable_data |= to.dev;
   const auto& snapshot = to.source.bootstrap_snapshot();
   if (snapshot.path().empty() &&
-      (snapshot.has_from_datacenter() || snapshot.accept_loss_size() > 0))
+      (snapshot.has_from_datacenter() || snapshot.accept_loss_size() > 0 || snapshot.has_filter()))
     to.warnings.emplace_back("bootstrap_snapshot has no effect without its path");
   if (!snapshot.path().empty() && (!to.server || to.read_replica))
     return failure{errc::bad_request, "'bootstrap_snapshot' requires a voting server"};

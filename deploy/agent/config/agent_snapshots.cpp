@@ -32,11 +32,16 @@ messages::result<void> take_snapshots(const snapshots_block& from, saved_snapsho
                .kms_key = store.s3_kms_key},
         .interval = from.interval,
         .keep = static_cast<std::uint64_t>(from.keep),
-        .keep_for = from.keep_for};
+        .keep_for = from.keep_for,
+        .filter = from.filter};
   if (!to.are_wanted())
     return wrong("snapshots: either path (a directory) or aws_storage.s3_bucket must be set");
   if (!to.path.empty() && !to.s3.bucket.empty())
     return wrong("snapshots: path and aws_storage cannot both be set");
+  if (!to.filter.empty() &&
+      (to.filter.front().empty() || to.filter.front().find(" -") != std::string::npos))
+    return wrong(
+        R"(snapshots.filter must list a program and its arguments, as ["age", "-r", "KEY"] does)");
   if (!to.s3.kms_key.empty() && !to.s3.enable_kms)
     return wrong("snapshots.aws_storage: s3_kms_key needs s3_enable_kms");
 

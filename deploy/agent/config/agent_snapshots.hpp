@@ -4,6 +4,7 @@
 #include <chrono>
 #include <cstdint>
 #include <string>
+#include <vector>
 
 #include "actors/cluster/snapshots/s3_settings.hpp"
 #include "messages/agent/config_struct.hpp"
@@ -17,6 +18,7 @@ struct saved_snapshot_options {
   std::chrono::nanoseconds interval = std::chrono::hours{1};
   std::uint64_t keep = 0;
   std::chrono::nanoseconds keep_for{};  // 0: for ever
+  std::vector<std::string> filter = {};
 
   bool are_wanted() const { return !path.empty() || !s3.bucket.empty(); }
 };

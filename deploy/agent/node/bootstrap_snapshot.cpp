@@ -7,6 +7,7 @@
 #include <fmt/core.h>
 
 #include "actors/cluster/snapshots/restore_source.hpp"
+#include "actors/cluster/snapshots/snapshot_filter.hpp"
 #include "actors/raft_peer/raft_metrics.hpp"
 #include "actors/runtime/fatal.hpp"
 #include "actors/runtime/outside.hpp"
@@ -25,20 +26,33 @@ using messages::result;
 
 namespace {
 
-result<actors::snapshots::restore_source> open_bootstrap_snapshot(
-    const storage::data_directory& directory, agent_config& config) {
+struct first_snapshot {
+  actors::snapshots::restore_source source;
+  bool is_of_consul = false;
+};
+
+result<first_snapshot> open_bootstrap_snapshot(const storage::data_directory& directory,
+                                               agent_config& config) {
   constexpr std::size_t digest_digits = 16;
   const auto& given = config.source.bootstrap_snapshot();
   std::error_code ignored;
   if (!std::filesystem::is_regular_file(given.path(), ignored))  // it is read several times
     return failure{errc::bad_request,
                    "bootstrap_snapshot: " + given.path() + " is missing, or not a regular file"};
+  actors::snapshots::snapshot_filter filter{.scratch = directory.path()};
+  if (!given.filter().empty())
+    filter.command = actors::snapshots::shell_command(given.filter());
+  const auto plain = actors::snapshots::decrypt_snapshot(filter, given.path(), "-snapshot-filter");
+  if (!plain)
+    return with_detail(plain.error(), fmt::format("bootstrap_snapshot: {}: {}", given.path(),
+                                                  plain.error().detail));
+  const auto path = *plain ? (*plain)->path() : std::filesystem::path(given.path());
   auto source = actors::snapshots::open_restore_source(
-      given.path(), {.scratch = directory.path(),
-                     .unix_now_ns = actors::unix_now_ns(),
-                     .datacenter = config.datacenter,
-                     .from_datacenter = given.from_datacenter(),
-                     .accepted_losses = {given.accept_loss().begin(), given.accept_loss().end()}});
+      path, {.scratch = directory.path(),
+             .unix_now_ns = actors::unix_now_ns(),
+             .datacenter = config.datacenter,
+             .from_datacenter = given.from_datacenter(),
+             .accepted_losses = {given.accept_loss().begin(), given.accept_loss().end()}});
   if (!source) {
     const auto& why = source.error();
     return with_detail(
@@ -53,12 +67,13 @@ result<actors::snapshots::restore_source> open_bootstrap_snapshot(
   if (!digest)
     return digest.error();
   config.snapshot_digest = digest->substr(0, digest_digits);
-  return source;
+  return first_snapshot{*std::move(source), storage::consul::is_snapshot(path)};
 }
 
 result<storage::server_storage> import_and_open(const storage::data_directory& directory,
-                                                storage::archive_reader& file,
+                                                const first_snapshot& snapshot,
                                                 const agent_config& config, const std::string& id) {
+  auto& file = *snapshot.source.file;
   actors::log::info("snapshots: importing the snapshot of index {}", file.facts().index());
   messages::RaftServer self;
   self.set_id(id);
@@ -66,10 +81,9 @@ result<storage::server_storage> import_and_open(const storage::data_directory& d
   self.set_address(messages::host_port(config.advertise_addr, std::to_string(config.ports.server)));
   auto done = storage::request_import(directory);
   if (done)
-    done = storage::import_snapshot(
-        directory, file, {.id = actors::random_seed() | 1U, .only_voter = self},
-        actors::unix_now_ns(),
-        storage::consul::is_snapshot(config.source.bootstrap_snapshot().path()));
+    done = storage::import_snapshot(directory, file,
+                                    {.id = actors::random_seed() | 1U, .only_voter = self},
+                                    actors::unix_now_ns(), snapshot.is_of_consul);
   if (!done)
     return failure{done.error().code, "bootstrap_snapshot: " + done.error().detail};
   return storage::open_server_storage(directory);
@@ -110,7 +124,7 @@ result<storage::server_storage> open_or_import(const storage::data_directory& di
     return source.error();
   if (imports) {
     *opened = {};
-    return import_and_open(directory, *source->file, config, id);
+    return import_and_open(directory, *source, config, id);
   }
   actors::log::info(
       "snapshots: verified bootstrap_snapshot; it is imported if {} servers meet and none of them "

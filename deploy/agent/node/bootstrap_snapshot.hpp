@@ -16,6 +16,12 @@ messages::result<storage::server_storage> open_or_import(const storage::data_dir
                                                          agent_config& config,
                                                          const std::string& id);
 
+// For check_consul_state(), which cannot tell whether an encrypted snapshot is outdated.
+inline std::string comparable_snapshot(const agent_config& config) {
+  const auto& given = config.source.bootstrap_snapshot();
+  return given.filter().empty() ? given.path() : "";
+}
+
 // For server_keeper_needs::import_snapshot.
 std::function<void()> snapshot_importer(const storage::data_directory& directory,
                                         const agent_config& config);

@@ -108,7 +108,7 @@ result<void> node_data::refuse_copy(const storage::server_storage& server,
 
 result<void> node_data::open_state(const node_security& security) {
   const auto& snapshot = config.source.bootstrap_snapshot().path();
-  if (auto fits = check_consul_state(directory->path(), snapshot); !fits)
+  if (auto fits = check_consul_state(directory->path(), comparable_snapshot(config)); !fits)
     return fits;
   if (auto yielded = finish_yield(); !yielded)
     return yielded;

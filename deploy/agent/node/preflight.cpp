@@ -17,6 +17,7 @@
 #include "deploy/agent/config/agent_tls_contexts.hpp"
 #include "deploy/agent/enrollment/credential_files.hpp"
 #include "deploy/agent/enrollment/enrollment.hpp"
+#include "deploy/agent/node/bootstrap_snapshot.hpp"
 #include "deploy/agent/node/consul_state.hpp"
 #include "deploy/agent/node/data_checks.hpp"
 #include "deploy/agent/node/dns_front.hpp"
@@ -202,8 +203,7 @@ result<agent_config> preflight_merged(messages::Config given, std::vector<std::s
       return valid.error();
   }
   if (config->server && found == consul_state::refused) {
-    if (const auto empty =
-            check_consul_state(config->data_dir, config->source.bootstrap_snapshot().path());
+    if (const auto empty = check_consul_state(config->data_dir, comparable_snapshot(*config));
         !empty)
       return empty.error();
   }

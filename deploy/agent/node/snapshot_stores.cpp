@@ -20,8 +20,9 @@ messages::result<actors::snapshots::schedule_settings> open_schedule(
       .store = nullptr,
       .interval = wanted.interval,
       .retention = {.count = wanted.keep, .age = wanted.keep_for}};
+  const snapshots::snapshot_filter filter{wanted.filter, scratch, cancel_descriptor};
   if (wanted.s3.bucket.empty()) {
-    schedule.store = std::make_shared<snapshots::snapshot_folder>(wanted.path);
+    schedule.store = std::make_shared<snapshots::snapshot_folder>(wanted.path, filter);
     return schedule;
   }
   auto s3 = wanted.s3;
@@ -38,7 +39,7 @@ messages::result<actors::snapshots::schedule_settings> open_schedule(
        .unix_now_s = [] { return actors::unix_now_ns() / 1'000'000'000; }});
   if (!bucket)
     return bucket.error();
-  schedule.store = std::make_shared<snapshots::snapshot_bucket>(std::move(*bucket), scratch);
+  schedule.store = std::make_shared<snapshots::snapshot_bucket>(std::move(*bucket), filter);
   return schedule;
 }
 

@@ -8,7 +8,7 @@
 
 namespace troupe::agent {
 
-// `scratch`: a folder for a snapshot on its way to a bucket. S3 requests are canceled while
+// `scratch`: a folder for a snapshot on its way to a filter or a bucket. Both are canceled while
 // `cancel_descriptor` is readable. Fails with errc::bad_request if the endpoint is no URL.
 messages::result<actors::snapshots::schedule_settings> open_schedule(
     const saved_snapshot_options& wanted, const std::filesystem::path& scratch,

@@ -134,6 +134,7 @@ backups:
   interval: 1h
   keep: 24  # 0: all
   keepFor: ""  # default: no age limit
+  filter: []  # encrypts them, such as [age, -r, PUBLIC_KEY]
   path: ""  # without a bucket. Default: /troupe/data/backups, which is lost with the server's volume.
   s3:
     bucket: ""

@@ -12,7 +12,7 @@
 #include <string>
 #include <vector>
 
-#include "actors/health_prober/probes/child_process.hpp"
+#include "actors/system/child_process.hpp"
 #include "gateway/cli/attention.hpp"
 #include "gateway/cli/process_table.hpp"
 #include "messages/result.hpp"

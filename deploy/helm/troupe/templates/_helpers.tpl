@@ -117,6 +117,7 @@ securityContext: {{ include "troupe.override" (list $context (last .).securityCo
 {{/* Takes the values under `backups`. */}}
 {{- define "troupe.snapshots" -}}
 {{- $config := pick . "interval" "keep" }}{{ $s3 := .s3 | default dict }}
+{{- with .filter }}{{ $_ := set $config "filter" . }}{{ end }}
 {{- with .keepFor }}{{ $_ := set $config "keep_for" . }}{{ end }}
 {{- if $s3.bucket }}
   {{- $storage := dict }}

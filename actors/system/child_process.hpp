@@ -29,6 +29,7 @@ struct child_input {
   // Our own standard input instead. Such a child stays in our process group, or it could not read
   // from a terminal; every other has a group of its own.
   bool is_ours = false;
+  int descriptor = -1;  // in place of either; the group is as `is_ours` says
 };
 
 // Blocks until the program is loaded, not longer. Fails with errc::io in the words of Go's os/exec.

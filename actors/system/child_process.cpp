@@ -1,4 +1,4 @@
-#include "actors/health_prober/probes/child_process.hpp"
+#include "actors/system/child_process.hpp"
 
 #include <array>
 #include <cerrno>
@@ -93,7 +93,7 @@ std::string path_of(const std::string& name) {
   for (std::string folder; std::getline(each, folder, ':');) {
     const auto path = (folder.empty() ? "." : folder) + "/" + name;
     std::error_code ignored;
-    if (access(path.c_str(), X_OK) == 0 && !std::filesystem::is_directory(path, ignored))
+    if (::access(path.c_str(), X_OK) == 0 && !std::filesystem::is_directory(path, ignored))
       return path;
   }
   return {};
@@ -157,12 +157,11 @@ result<child_process> start_child(const std::vector<std::string>& arguments,
     return give_up(failed);
   }
   const bool has_text = !input.is_ours && !input.text.empty();
+  const int other_input = input.descriptor < 0 && input.is_ours ? STDIN_FILENO : input.descriptor;
   program wanted{.path = path_of(arguments.front()),
                  .argv = {},
                  .environment = environment_with(input.variables),
-                 .input = has_text        ? file_of(input.text)
-                          : input.is_ours ? STDIN_FILENO
-                                          : -1,
+                 .input = has_text ? file_of(input.text) : other_input,
                  .output = is_piped ? output[1] : STDOUT_FILENO,
                  .errors = is_apart   ? error_output[1]
                            : is_piped ? output[1]
