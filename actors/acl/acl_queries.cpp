@@ -95,7 +95,21 @@ std::uint64_t query<m::AclRightsQuery>::run(const read_transaction& txn,
 std::uint64_t query<m::AclAuthMethodsQuery>::run(const read_transaction& txn,
                                                  const m::AclAuthMethodsQuery& request,
                                                  const expression&, m::AclAuthMethods& out) {
-  return storage::read_auth_methods(txn, request, out);
+  m::AclAuthMethods stored;
+  const auto index = storage::read_auth_methods(txn, request, stored);
+  for (auto& each : *stored.mutable_methods()) {
+    if (!request.for_login()) {
+      if (!each.state_key().empty())
+        each.set_state_key("set");  // only a login needs its value
+      out.add_methods()->Swap(&each);
+    } else if (each.type() == "oidc") {
+      auto& shown = *out.add_methods();
+      shown.set_name(each.name());
+      shown.set_type(each.type());
+      shown.set_display_name(each.display_name());
+    }
+  }
+  return index;
 }
 
 std::uint64_t query<m::AclBindingRulesQuery>::run(const read_transaction& txn,

@@ -6,7 +6,7 @@
 
 #include "actors/acl/merge_identities.hpp"
 #include "messages/acl/built_in.hpp"
-#include "messages/acl/rules.hpp"
+#include "messages/acl/own_templates.hpp"
 #include "messages/auth/method_config.hpp"
 #include "messages/filter/expression.hpp"
 #include "messages/go_compat/go_duration.hpp"
@@ -94,9 +94,15 @@ result<void> settle_identities(Holder& holder, const std::string& where) {
     if (auto named = check_identity_name("Node", each.node_name()); !named)
       return named;
   }
-  for (const auto& each : holder.templated_policies()) {
+  int own_templates = 0;
+  for (auto& each : *holder.mutable_templated_policies()) {
+    each.clear_policy_id();
     if (each.template_name().empty())
       return acl_refusal("templated policy is missing the template name field on this " + where);
+    if (!acl::is_built_in_template_name(each.template_name())) {
+      ++own_templates;
+      continue;
+    }
     const auto* found = acl::find_template(each.template_name());
     if (found == nullptr)
       return acl_refusal("no such ACL templated policy with Name \"" + each.template_name() + "\"");
@@ -104,7 +110,7 @@ result<void> settle_identities(Holder& holder, const std::string& where) {
       return acl_refusal("templated policy \"" + each.template_name() +
                          "\" requires a name in its template variables");
   }
-  return {};
+  return check_link_count(holder.policies_size() + own_templates, where, "policies");
 }
 
 result<void> settle_expiration(messages::AclToken& token, std::int64_t now_ns) {
@@ -135,6 +141,8 @@ result<void> settle_token(messages::AclTokenSet& set, const std::function<std::s
   auto& token = *set.mutable_token();
   if (set.create() && !token.auth_method().empty() && !set.by_login())
     return acl_refusal("AuthMethod field is disallowed outside of login");
+  if (!set.by_login())
+    token.clear_person();
   if (auto good = check_link_count(token.policies_size() + token.roles_size(), "token",
                                    "policies and roles");
       !good)
@@ -177,8 +185,16 @@ result<void> settle_policy(messages::AclPolicySet& set,
                                         std::to_string(policy_rules_bytes_max) +
                                         " bytes; use prefix rules, or split the policy"};
   }
-  if (auto rules = acl::parse_rules(policy.rules()); !rules)
+  const auto rules = acl::parse_rules(policy.rules());
+  if (!rules)
     return acl_refusal("Failed to parse ACL rules: " + rules.error().detail);
+  policy.set_is_template(acl::uses_variable(policy.rules(), *rules));
+  if (policy.is_template()) {
+    if (acl::is_built_in_template_name(policy.name()))
+      return acl_refusal("Invalid Policy: a template's Name must not begin with builtin/");
+    if (const auto valid = acl::check_template(*rules); !valid)
+      return acl_refusal("Invalid Policy: " + valid.error().detail);
+  }
   if (set.create() && policy.id().empty())
     policy.set_id(new_id());
   return {};
@@ -207,8 +223,10 @@ result<void> settle_auth_method(messages::AclAuthMethod& method) {
     return acl_refusal(wrong + "no Name is set");
   if (method.type() == "aws-iam")
     return acl_refusal(wrong + "Type \"aws-iam\" is not available in this version");
-  if (method.type() != "jwt" && method.type() != "kubernetes")
-    return acl_refusal(wrong + "Type should be one of: [aws-iam jwt kubernetes]");
+  if (method.type() != "jwt" && method.type() != "kubernetes" && method.type() != "oidc")
+    return acl_refusal(wrong + "Type should be one of: [aws-iam jwt kubernetes oidc]");
+  if (method.type() != "oidc")
+    method.clear_state_key();
   if (const auto config = messages::auth::decode_new_config(method.type(), method.config());
       !config)
     return acl_refusal(wrong + config.error().detail);
@@ -218,6 +236,10 @@ result<void> settle_auth_method(messages::AclAuthMethod& method) {
   if (method.token_name_format().empty())
     method.set_token_name_format("${auth_method_type}-${auth_method_name}");
   const nanoseconds ttl(method.max_token_ttl());
+  if (ttl == 0ns && method.type() == "oidc")
+    return acl_refusal(wrong +
+                       "the type oidc requires MaxTokenTTL, or a person's tokens would outlast "
+                       "their account");
   if (ttl != 0ns && (ttl < ttl_min || ttl > ttl_max))
     return acl_refusal(wrong + "MaxTokenTTL must be between " + messages::to_go_duration(ttl_min) +
                        " and " + messages::to_go_duration(ttl_max));
@@ -278,6 +300,8 @@ result<void> settle_acl(messages::AclWrite& write, const std::function<std::stri
     case messages::AclWrite::kRoleSet:
       return settle_role(*write.mutable_role_set(), new_id);
     case messages::AclWrite::kAuthMethodSet:
+      if (new_id)
+        write.mutable_auth_method_set()->mutable_method()->set_state_key(new_id() + new_id());
       return keeps_stored_type(write.auth_method_set())
                  ? result<void>()
                  : settle_auth_method(*write.mutable_auth_method_set()->mutable_method());

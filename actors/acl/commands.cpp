@@ -5,6 +5,7 @@
 #include "actors/acl/acl_validation.hpp"
 #include "actors/acl/auth_method_writes.hpp"
 #include "actors/acl/binding_rule_validation.hpp"
+#include "actors/acl/template_links.hpp"
 #include "actors/rpc/router/router_actor.hpp"
 #include "actors/rpc/stored_rows.hpp"
 #include "messages/command.pb.h"
@@ -55,6 +56,12 @@ m::result<void> complete_token_update(m::AclToken& token, const access_control& 
 
 // An update may omit the auth method of a binding rule.
 m::result<void> check_against_state(m::AclWrite& write, const access_control& rules) {
+  if (write.has_token_set() || write.has_role_set()) {
+    const auto linked = read_state(
+        rules, [&](const auto& txn) { return router::check_template_links(write, txn); });
+    if (!linked || !*linked)
+      return linked ? linked->error() : linked.error();
+  }
   if (write.has_token_set() && !write.token_set().create())
     return complete_token_update(*write.mutable_token_set()->mutable_token(), rules);
   if (!write.has_binding_rule_set())
@@ -125,7 +132,8 @@ bool command_rule<m::AclWrite>::route(m::Propose& request, router::router_state&
     return router::route_auth_method_write(request, router);
   if (!router.own_node().access || router.own_node().access->state() == nullptr)
     return false;
-  const auto valid = check_against_state(write, *router.own_node().access);
+  auto valid = check_against_state(write, *router.own_node().access);
+  valid = valid ? router::check_templates_replicate(write, router.needs().others) : valid;
   if (!valid)
     router.fail(valid.error());
   return !valid;

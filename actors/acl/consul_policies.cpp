@@ -1,11 +1,9 @@
 #include "actors/acl/consul_policies.hpp"
 
-#include <iterator>
 #include <map>
 #include <tuple>
 
-#include <fmt/format.h>
-
+#include "messages/acl/own_templates.hpp"
 #include "messages/text/hex.hpp"
 #include "storage/acl/acl_rows.hpp"
 
@@ -49,26 +47,6 @@ std::vector<messages::acl::rule> merged_rules(const messages::AclRights& rights)
 
 }  // namespace
 
-std::string canonical_rules(const std::vector<messages::acl::rule>& rules) {
-  namespace acl = messages::acl;
-  std::string text;
-  for (auto each = rules.begin(); each != rules.end(); ++each) {
-    if (each->of == acl::resource::identity)
-      continue;
-    text += acl::to_text(*each);
-    if (each->of == acl::resource::intention) {
-      const auto next = std::next(each);
-      const bool has_policy = next != rules.end() && next->of == acl::resource::service &&
-                              next->name == each->name && next->for_prefix == each->for_prefix;
-      text.insert(text.size() - 1,
-                  fmt::format(R"(policy = "{}" )",
-                              acl::name_of(has_policy ? (++each)->allowed : acl::access::deny)));
-    }
-    text += '\n';
-  }
-  return text;
-}
-
 std::string policy_id_from_content(const messages::AclPolicy& policy) {
   auto id = messages::to_hex(storage::hash_of(policy)).substr(0, 32);
   for (const std::size_t at : {8, 13, 18, 23})
@@ -79,7 +57,7 @@ std::string policy_id_from_content(const messages::AclPolicy& policy) {
 messages::AclPolicy merged_policy(const messages::AclRights& rights,
                                   const std::string& datacenter) {
   messages::AclPolicy policy;
-  policy.set_rules(canonical_rules(merged_rules(rights)));
+  policy.set_rules(messages::acl::canonical_rules(merged_rules(rights)));
   policy.add_datacenters(datacenter);
   policy.set_id(policy_id_from_content(policy));
   policy.set_name("merged-" + policy.id());

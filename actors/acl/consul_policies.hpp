@@ -9,9 +9,6 @@
 
 namespace troupe::actors::tokens {
 
-// An intention rule must directly precede the service rule of its block, if that has one.
-std::string canonical_rules(const std::vector<messages::acl::rule>& rules);
-
 // A UUID that follows from the content, so it is the same on every server.
 std::string policy_id_from_content(const messages::AclPolicy& policy);
 

@@ -6,7 +6,9 @@
 #include <utility>
 #include <vector>
 
+#include "actors/acl/oidc.hpp"
 #include "messages/auth/claims.hpp"
+#include "messages/catalog/timeline.hpp"
 #include "messages/json/json_writer.hpp"
 #include "messages/jwt/json.hpp"
 #include "messages/jwt/jwt.hpp"
@@ -51,6 +53,11 @@ result<m::hcl::value> json_of(const m::AclOutsideAnswer& response, const std::st
     if (const auto message = text_at(*body, "message"); message.size() <= message_bytes_max)
       why += ": " + message;
   }
+  for (const auto* name : {"error", "error_description"}) {  // of OAuth
+    if (const auto text = body ? text_at(*body, name) : "";
+        !text.empty() && text.size() <= message_bytes_max)
+      why += ": " + m::in_one_line(text);
+  }
   return failure{errc::failed, std::move(why)};
 }
 
@@ -72,28 +79,43 @@ result<identified> identify_by_claims(const m::jwt::token& token, const m::auth:
   return found;
 }
 
-// The responses come in this order: discovery (if configured), the key set, the refreshed key set.
+identified fetch_document(const m::auth::jwt_config& config, const std::string& url, bool refresh) {
+  auto next = ask("GET", url, config.ca_cert);
+  next.to_ask->set_cacheable(true);
+  next.to_ask->set_refresh(refresh);
+  return next;
+}
+
+identified discover(const m::auth::jwt_config& config) {
+  return fetch_document(config, without_end(config.url) + "/.well-known/openid-configuration",
+                        false);
+}
+
+result<m::hcl::value> discovered(const m::auth::jwt_config& config, const m::AclLogin& login) {
+  auto provider = json_of(login.heard(0), "the OIDC provider");
+  if (provider && without_end(text_at(*provider, "issuer")) != without_end(config.url))
+    return failure{errc::failed, "the OIDC provider's issuer differs from OIDCDiscoveryURL"};
+  return provider;
+}
+
+// The responses come in this order: discovery (if configured), so many `others`, the key set, the
+// refreshed key set.
 result<identified> identify_by_remote_keys(const m::jwt::token& token,
                                            const m::auth::jwt_config& config,
-                                           const m::AclLogin& login) {
+                                           const m::AclLogin& login, int others) {
   const auto fetch = [&](const std::string& document, bool refresh) {
-    auto next = ask("GET", document, config.ca_cert);
-    next.to_ask->set_cacheable(true);
-    next.to_ask->set_refresh(refresh);
-    return next;
+    return fetch_document(config, document, refresh);
   };
   auto url = config.url;
   std::string issuer;
-  int key_sets = login.heard_size();
+  int key_sets = login.heard_size() - others;
   if (config.source == key_source::discovery) {
     if (login.heard().empty())
-      return fetch(without_end(url) + "/.well-known/openid-configuration", false);
-    const auto provider = json_of(login.heard(0), "the OIDC provider");
+      return discover(config);
+    const auto provider = discovered(config, login);
     if (!provider)
       return provider.error();
     issuer = text_at(*provider, "issuer");
-    if (without_end(issuer) != without_end(url))
-      return failure{errc::failed, "the OIDC provider's issuer differs from OIDCDiscoveryURL"};
     url = text_at(*provider, "jwks_uri");
     --key_sets;
   }
@@ -111,21 +133,105 @@ result<identified> identify_by_remote_keys(const m::jwt::token& token,
   return keys ? unknown_signer() : keys.error();
 }
 
+result<identified> verify_jwt(const m::jwt::token& token, const m::auth::jwt_config& config,
+                              const m::AclLogin& login, int other_responses) {
+  const auto& allowed = config.algorithms;
+  if (!m::jwt::is_supported_algorithm(token.algorithm) ||
+      (!allowed.empty() &&
+       std::find(allowed.begin(), allowed.end(), token.algorithm) == allowed.end()))
+    return failure{errc::failed,
+                   "error verifying token signature: token signed with unexpected algorithm"};
+  if (config.source != key_source::static_keys)
+    return identify_by_remote_keys(token, config, login, other_responses);
+  if (!m::jwt::is_signed_by(token, config.keys))
+    return unknown_signer();
+  return identify_by_claims(token, config, "", login);
+}
+
 result<identified> identify_with(const m::auth::jwt_config& config, const m::AclLogin& login) {
   const auto token = m::jwt::parse(login.bearer_token());
   if (!token)
     return failure{errc::failed, "error parsing token: go-jose/go-jose: " + token.error().detail};
-  const auto& allowed = config.algorithms;
-  if (!m::jwt::is_supported_algorithm(token->algorithm) ||
-      (!allowed.empty() &&
-       std::find(allowed.begin(), allowed.end(), token->algorithm) == allowed.end()))
-    return failure{errc::failed,
-                   "error verifying token signature: token signed with unexpected algorithm"};
-  if (config.source != key_source::static_keys)
-    return identify_by_remote_keys(*token, config, login);
-  if (!m::jwt::is_signed_by(*token, config.keys))
-    return unknown_signer();
-  return identify_by_claims(*token, config, "", login);
+  return verify_jwt(*token, config, login, 0);
+}
+
+// -- OIDC --------------------------------------------------------------------------------
+
+result<identified> send_next(result<m::AclOutsideRequest> request) {
+  if (!request)
+    return request.error();
+  identified next;
+  next.to_ask = *std::move(request);
+  return next;
+}
+
+// A claim that could not be read must not pass for an absent one, which satisfies `not in`.
+result<void> add_user_info(const m::AclOutsideAnswer& response, const std::string& subject,
+                           const m::auth::jwt_config& config, identified& found) {
+  const auto info = json_of(response, "the OIDC provider's user info endpoint");
+  if (info && text_at(*info, "sub") != subject)
+    return failure{errc::forbidden, "the OIDC provider's user info is about another subject"};
+  const auto more = info ? m::auth::map_claims(*info, config) : info.error();
+  if (!more)
+    return more.error();
+  found.who.mutable_value()->insert(more->value().begin(), more->value().end());
+  found.who.mutable_list()->insert(more->list().begin(), more->list().end());
+  if (found.person.empty())
+    found.person = person_in(*info);
+  return {};
+}
+
+// After discovery, the responses are: the tokens, the user info if it is needed, and the key sets.
+result<identified> finish_oidc(const oidc_login& flow, const m::hcl::value& provider,
+                               const m::auth::jwt_config& config, const m::AclLogin& login) {
+  if (login.heard_size() == 1)
+    return send_next(flow.code_exchange(provider));
+  const auto tokens = json_of(login.heard(1), "the OIDC provider's token endpoint");
+  if (!tokens)
+    return tokens.error();
+  const auto token = m::jwt::parse(text_at(*tokens, "id_token"));
+  if (!token)
+    return failure{errc::failed, "the OIDC provider's ID token: " + token.error().detail};
+  if (const auto valid = flow.check_id_token(token->claims); !valid)
+    return valid.error();
+  const bool needs_info =
+      flow.lacks_claims(token->claims) && !text_at(provider, "userinfo_endpoint").empty();
+  if (needs_info && login.heard_size() == 2)
+    return send_next(flow.user_info_request(provider, text_at(*tokens, "access_token")));
+  auto found = verify_jwt(*token, config, login, needs_info ? 2 : 1);
+  if (!found)
+    return failure{errc::failed, found.error().detail + flow.clock_skew_text(token->claims)};
+  if (found->to_ask)
+    return found;
+  const auto subject = text_at(token->claims, "sub");
+  found->person = person_in(token->claims);
+  if (const auto added =
+          needs_info ? add_user_info(login.heard(2), subject, config, *found) : result<void>();
+      !added)
+    return added.error();
+  found->person = m::in_one_line(found->person.empty() ? subject : found->person);
+  found->meta = flow.state().meta();
+  return found;
+}
+
+result<identified> identify_by_oidc(const m::AclAuthMethod& method,
+                                    const m::auth::jwt_config& config, const m::AclLogin& login) {
+  const auto flow = oidc_login::open(method, config, login);
+  if (!flow)
+    return flow.error();
+  if (login.heard().empty())
+    return discover(config);
+  const auto provider = discovered(config, login);
+  if (!provider)
+    return provider.error();
+  if (login.oidc().is_callback())
+    return finish_oidc(*flow, *provider, config, login);
+  auto url = flow->auth_url(*provider);
+  if (!url)
+    return url.error();
+  identified begun;
+  begun.auth_url = *std::move(url);
+  return begun;
 }
 
 // -- Kubernetes --------------------------------------------------------------------------
@@ -185,7 +291,17 @@ result<identified> identify(const m::AclAuthMethod& method, const m::AclLogin& l
   if (!config)
     return failure{errc::failed,
                    "the auth method's Config must be updated: " + config.error().detail};
-  auto found = std::visit([&](const auto& typed) { return identify_with(typed, login); }, *config);
+  // As a bearer token, an ID token could be replayed.
+  if (login.has_oidc() != (method.type() == "oidc"))
+    return failure{
+        errc::bad_request,
+        "the auth method has the type " + method.type() +
+            (login.has_oidc() ? ", not oidc"
+                              : ": log in with `troupe login -type=oidc`, or the web UI")};
+  auto found =
+      login.has_oidc()
+          ? identify_by_oidc(method, std::get<m::auth::jwt_config>(*config), login)
+          : std::visit([&](const auto& typed) { return identify_with(typed, login); }, *config);
   if (!found)
     return found;
   if (found->to_ask)

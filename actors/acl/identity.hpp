@@ -14,6 +14,10 @@ struct identified {
   messages::AclIdentity who;
   std::optional<messages::AclOutsideRequest> to_ask;  // then it is not known yet
   messages::auth::method_config config;               // decoded, for the binding rules
+  // Of OIDC: the URL at its start, and the others at its end.
+  std::string auth_url;
+  std::string person;
+  google::protobuf::Map<std::string, std::string> meta;
 };
 
 // Fails with Consul's status and text.

@@ -34,6 +34,10 @@ void login::on_found(m::AclLoggedIn& found) {
   if (found.refused_with() != 0)
     return refuse(to_caf({static_cast<errc>(found.refused_with()), found.why(),
                           m::result_reason(found.reason(), found.why())}));
+  if (!found.auth_url().empty()) {
+    promise_.deliver(std::move(found));
+    return;
+  }
   if (!found.has_to_ask())
     return write(*found.mutable_token());
   if (!needs_.ask_outside || request_.heard_size() >= outside_questions_max)

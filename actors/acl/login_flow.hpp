@@ -17,7 +17,7 @@ class router_state;
 using outside_asker = std::function<void(m::AclOutsideRequest request,
                                          std::function<void(m::AclOutsideAnswer)> done)>;
 // As many as anybody who knows who somebody is may have to be asked.
-inline constexpr int outside_questions_max = 3;
+inline constexpr int outside_questions_max = 5;
 
 struct login_needs {
   state_reader_actor reader;

@@ -41,8 +41,14 @@ struct rule<m::AclRoleGet> : answered<m::AclRoles, answerer::state_reader>,
                              needs<resource::acl, access::read> {};
 
 template <>
-struct rule<m::AclAuthMethodsQuery> : answered<m::AclAuthMethods, answerer::state_reader>,
-                                      needs<resource::acl, access::read> {};
+struct rule<m::AclAuthMethodsQuery> : answered<m::AclAuthMethods, answerer::state_reader> {
+  static bool is_public(const m::AclAuthMethodsQuery& request) { return request.for_login(); }
+  static m::result<void> permit(const m::AclAuthMethodsQuery& request, const asking& who) {
+    return is_public(request) ? m::result<void>()
+                              : authorize(who.by, resource::acl, {}, access::read);
+  }
+  static bool varies_by_caller(const m::AclAuthMethodsQuery& /*request*/) { return true; }
+};
 
 template <>
 struct rule<m::AclBindingRulesQuery> : answered<m::AclBindingRules, answerer::state_reader>,
@@ -103,14 +109,12 @@ using acl_requests =
 
 // ACL filters: see blocking_query/visible.hpp.
 bool leave_visible(const caller& who, m::AclTokens& answer);
+bool leave_visible(const caller& who, m::AclAuthMethods& answer);
 // A caller that may ask for these may see all of them.
 inline bool leave_visible(const caller& /*who*/, m::AclPolicies& /*answer*/) {
   return false;
 }
 inline bool leave_visible(const caller& /*who*/, m::AclRoles& /*answer*/) {
-  return false;
-}
-inline bool leave_visible(const caller& /*who*/, m::AclAuthMethods& /*answer*/) {
   return false;
 }
 inline bool leave_visible(const caller& /*who*/, m::AclBindingRules& /*answer*/) {

@@ -77,6 +77,7 @@ caller_ptr caller_with(const messages::AclRights& rights, bool allowed_otherwise
     known.may.add(*policies.parse(source.policy(), source.rules()));
   }
   known.rights = sha256_digest_of(all_rules);
+  known.person = rights.person();
   return std::make_shared<const caller>(std::move(known));
 }
 

@@ -31,6 +31,7 @@ struct caller {
   std::string rights = {};
   // The node whose certificate made this request: it sees all of its own services and checks.
   std::string reads_node = {};
+  std::string person = {};  // who has got the token by an OIDC login
 };
 using caller_ptr = std::shared_ptr<const caller>;
 

@@ -88,6 +88,8 @@ result<std::string> claim_text(const hcl::value& claim, const std::string& path)
   return number;
 }
 
+}  // namespace
+
 result<AclIdentity> map_claims(const hcl::value& claims, const jwt_config& config) {
   AclIdentity identity;
   for (const auto& [path, name] : config.values) {
@@ -114,8 +116,6 @@ result<AclIdentity> map_claims(const hcl::value& claims, const jwt_config& confi
   }
   return identity;
 }
-
-}  // namespace
 
 result<AclIdentity> identity_from_claims(const hcl::value& claims, const jwt_config& config,
                                          const std::string& discovered_issuer,

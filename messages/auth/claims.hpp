@@ -13,4 +13,7 @@ namespace troupe::messages::auth {
 result<AclIdentity> identity_from_claims(const hcl::value& claims, const jwt_config& config,
                                          const std::string& discovered_issuer, std::int64_t now_ns);
 
+// Without validation, for claims that are not a JWT's.
+result<AclIdentity> map_claims(const hcl::value& claims, const jwt_config& config);
+
 }  // namespace troupe::messages::auth

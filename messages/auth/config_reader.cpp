@@ -64,6 +64,15 @@ std::map<std::string, std::string> config_reader::map(const std::string& key) {
   return all;
 }
 
+bool config_reader::flag(const std::string& key, bool if_absent) {
+  const auto* found = take(key);
+  if (found == nullptr)
+    return if_absent;
+  if (!found->has_bool_value())
+    report(key, "must be true or false");
+  return found->bool_value();
+}
+
 std::chrono::nanoseconds config_reader::duration(const std::string& key) {
   constexpr double ns_max = 9e18;
   const auto* found = take(key);

@@ -26,6 +26,7 @@ class config_reader {
   std::string text(const std::string& key);
   std::vector<std::string> list(const std::string& key);
   std::map<std::string, std::string> map(const std::string& key);
+  bool flag(const std::string& key, bool if_absent);
   // A Go duration or a number of nanoseconds.
   std::chrono::nanoseconds duration(const std::string& key);
 

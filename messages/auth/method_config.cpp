@@ -23,21 +23,51 @@ class method_decoder {
       : reader_(config, problems), problems_(problems) {}
 
   method_config decode(std::string_view type) {
-    if (type != "jwt" && type != "kubernetes")
+    if (type != "jwt" && type != "kubernetes" && type != "oidc")
       problems_.fatal.push_back("unknown Type " + go_quote(type));
-    auto config =
-        type == "kubernetes" ? method_config(read_kubernetes()) : method_config(read_jwt());
+    auto config = type == "kubernetes" ? method_config(read_kubernetes())
+                                       : method_config(read_jwt(type == "oidc"));
     reader_.report_unread_keys();
     return config;
   }
 
  private:
-  jwt_config read_jwt() {
+  // Consul's Go client writes the keys of both types, with empty values for the other one.
+  oidc_client read_oidc_client(bool is_wanted) {
+    oidc_client client{
+        reader_.text("OIDCClientID"),        reader_.text("OIDCClientSecret"),
+        reader_.list("OIDCScopes"),          reader_.list("OIDCACRValues"),
+        reader_.list("AllowedRedirectURIs"), reader_.flag("OIDCClientUsePKCE", true)};
+    reader_.flag("VerboseOIDCLogging", false);  // tokens and claims are never logged
+    if (!reader_.map("OIDCClientAssertion").empty())
+      problems_.fatal.emplace_back("OIDCClientAssertion is not supported; use OIDCClientSecret");
+    if (!is_wanted && (!client.id.empty() || !client.secret.empty() || !client.scopes.empty() ||
+                       !client.acr_values.empty() || !client.redirect_uris.empty()))
+      problems_.fatal.emplace_back(
+          "OIDCClientID, OIDCClientSecret, OIDCScopes, OIDCACRValues and AllowedRedirectURIs need "
+          "the type \"oidc\"");
+    if (is_wanted && (client.id.empty() || client.redirect_uris.empty()))
+      problems_.fatal.emplace_back(
+          "'OIDCClientID' and 'AllowedRedirectURIs' must be set for type \"oidc\"");
+    for (const auto& each : client.redirect_uris)
+      check_url("AllowedRedirectURIs", each.empty() ? " " : each);
+    return client;
+  }
+
+  jwt_config read_jwt(bool is_oidc) {
     jwt_config config;
     const int sources = read_static_keys(config) +
                         read_remote_keys(key_source::jwks, "JWKS", config) +
                         read_remote_keys(key_source::discovery, "OIDCDiscovery", config);
-    if (sources != 1)
+    if (auto client = read_oidc_client(is_oidc); is_oidc)
+      config.oidc = std::move(client);
+    if (is_oidc && (sources != 1 || config.source != key_source::discovery))
+      problems_.fatal.emplace_back(
+          "'OIDCDiscoveryURL', and no other source of keys, must be set for type \"oidc\"");
+    else if (is_oidc && config.url.ends_with("/.well-known/openid-configuration"))
+      problems_.fatal.emplace_back(
+          "OIDCDiscoveryURL must be the issuer's URL, without /.well-known/openid-configuration");
+    else if (sources != 1)
       problems_.fatal.emplace_back(
           "exactly one of 'JWTValidationPubKeys', 'JWKSURL', or 'OIDCDiscoveryURL' must be set for "
           "type \"jwt\"");

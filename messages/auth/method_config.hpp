@@ -3,6 +3,7 @@
 
 #include <chrono>
 #include <map>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <variant>
@@ -19,7 +20,17 @@ enum class key_source { static_keys, jwks, discovery };
 // From a claim's name or JSON Pointer to the name that binding rules use.
 using claim_mappings = std::map<std::string, std::string>;
 
+struct oidc_client {
+  std::string id;
+  std::string secret;  // empty: a public client
+  std::vector<std::string> scopes;
+  std::vector<std::string> acr_values;
+  std::vector<std::string> redirect_uris;
+  bool uses_pkce = true;
+};
+
 struct jwt_config {
+  std::optional<oidc_client> oidc;  // exactly for the type oidc
   key_source source = key_source::static_keys;
   std::vector<jwt::public_key> keys;
   std::string url;                      // of the JWKS or the OIDC issuer

@@ -13,6 +13,8 @@ std::vector<std::string> auth_method_warnings(const AclAuthMethod& method) {
   lines.reserve(problems.fatal.size() + problems.harmless.size());
   for (const auto& each : problems.fatal)
     lines.push_back(subject + " refuses all logins until it is updated: " + each);
+  if (method.type() == "oidc" && method.state_key().empty() && problems.fatal.empty())
+    lines.push_back(subject + " refuses all logins until it is updated: it was imported");
   for (const auto& each : problems.harmless)
     lines.push_back(subject + " has an unusable setting: " + each);
   return lines;

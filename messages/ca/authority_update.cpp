@@ -35,36 +35,6 @@ failure refusal(std::string why) {
   return {errc::failed, std::move(why)};
 }
 
-result<void> validate(const CaSettings& settings) {
-  constexpr auto leaf_min = ns(hours{1});
-  constexpr auto leaf_max = ns(hours{24 * 365});
-  constexpr auto intermediate_min = ns(hours{3});
-  const auto leaf = settings.leaf_cert_ttl();
-  const auto intermediate = settings.intermediate_cert_ttl();
-  if (settings.root_cert_ttl() < intermediate)
-    return refusal(
-        "root cert TTL is set and is not greater than intermediate cert ttl. root cert ttl: " +
-        text(settings.root_cert_ttl()) + ", intermediate cert ttl: " + text(intermediate));
-  if (leaf < leaf_min)
-    return refusal("leaf cert TTL must be greater or equal than " + text(leaf_min));
-  if (leaf > leaf_max)
-    return refusal("leaf cert TTL must be less than " + text(leaf_max));
-  if (intermediate < intermediate_min)
-    return refusal("Intermediate Cert TTL must be greater or equal than 3h");
-  if (intermediate < 3 * leaf)
-    return refusal("Intermediate Cert TTL must be greater or equal than 3 * LeafCertTTL (>=" +
-                   text(3 * leaf) + ").");
-  const auto bits = settings.private_key_bits();
-  const auto& type = settings.private_key_type();
-  if (type == "ec" && bits != 224 && bits != 256 && bits != 384 && bits != 521)
-    return refusal("EC key length must be one of (224, 256, 384, 521) bits");
-  if (type == "rsa" && bits != 2048 && bits != 4096)
-    return refusal("RSA key length must be 2048 or 4096 bits");
-  if (type != "ec" && type != "rsa")
-    return refusal("private key type must be either 'ec' or 'rsa'");
-  return {};
-}
-
 result<void> validate_provider(const std::string& provider) {
   constexpr std::array<std::string_view, 2> of_others = {"vault", "aws-pca"};
   if (provider == own_provider)
@@ -72,7 +42,8 @@ result<void> validate_provider(const std::string& provider) {
   for (const auto known : of_others) {
     if (provider == known)
       return refusal("could not initialize provider: troupe has no CA provider \"" + provider +
-                     "\", only the built-in \"consul\" provider");
+                     "\", only the built-in \"consul\" provider. To have an outside CA sign it, "
+                     "use `troupe connect ca csr`");
   }
   return refusal("could not initialize provider: unknown CA provider \"" + provider + "\"");
 }
@@ -150,6 +121,36 @@ bool has_issued(const CaRoot& root, const std::string& pem) {
 
 }  // namespace
 
+result<void> validate_settings(const CaSettings& settings) {
+  constexpr auto leaf_min = ns(hours{1});
+  constexpr auto leaf_max = ns(hours{24 * 365});
+  constexpr auto intermediate_min = ns(hours{3});
+  const auto leaf = settings.leaf_cert_ttl();
+  const auto intermediate = settings.intermediate_cert_ttl();
+  if (settings.root_cert_ttl() < intermediate)
+    return refusal(
+        "root cert TTL is set and is not greater than intermediate cert ttl. root cert ttl: " +
+        text(settings.root_cert_ttl()) + ", intermediate cert ttl: " + text(intermediate));
+  if (leaf < leaf_min)
+    return refusal("leaf cert TTL must be greater or equal than " + text(leaf_min));
+  if (leaf > leaf_max)
+    return refusal("leaf cert TTL must be less than " + text(leaf_max));
+  if (intermediate < intermediate_min)
+    return refusal("Intermediate Cert TTL must be greater or equal than 3h");
+  if (intermediate < 3 * leaf)
+    return refusal("Intermediate Cert TTL must be greater or equal than 3 * LeafCertTTL (>=" +
+                   text(3 * leaf) + ").");
+  const auto bits = settings.private_key_bits();
+  const auto& type = settings.private_key_type();
+  if (type == "ec" && bits != 224 && bits != 256 && bits != 384 && bits != 521)
+    return refusal("EC key length must be one of (224, 256, 384, 521) bits");
+  if (type == "rsa" && bits != 2048 && bits != 4096)
+    return refusal("RSA key length must be 2048 or 4096 bits");
+  if (type != "ec" && type != "rsa")
+    return refusal("private key type must be either 'ec' or 'rsa'");
+  return {};
+}
+
 void keep_cross_signed(const CaRoot& active, const CaRoots& roots, std::int64_t now_ns,
                        CaUpdate& update) {
   // A secondary gets the whole chain from the primary.
@@ -220,7 +221,7 @@ result<CaUpdate> plan_update(const CaRootSet& active, const CaConfiguration& cur
     settings.set_private_key_type("ec");
   if (settings.private_key_bits() == 0)
     settings.set_private_key_bits(settings.private_key_type() == "rsa" ? 2048 : 256);
-  if (auto valid = validate(settings); !valid)
+  if (auto valid = validate_settings(settings); !valid)
     return valid.error();
   auto next = next_root(active, said, settings, now_ns / ns_a_second);
   if (!next)

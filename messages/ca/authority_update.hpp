@@ -12,6 +12,8 @@ namespace troupe::messages::certificates {
 // `asked`, with what holds where it says nothing.
 CaConfiguration with_defaults(CaConfiguration asked);
 
+result<void> validate_settings(const CaSettings& settings);
+
 // Another root only for another key: one that is brought, or another kind of key. Services go on
 // while certificates are renewed: the next root is signed by the present one, too. `current`: as it
 // is stored; default: nobody has configured it. Fails with errc::failed.

@@ -55,6 +55,10 @@ result<CaRootSet> sign_authority(const CaRootSet& root, const std::string& reque
     return by ? asked.error() : by.error();
   if (auto valid = check_unexpired(*by, now_unix_s); !valid)
     return valid.error();
+  if (X509_get_pathlen(by->certificate.get()) == 0)
+    return failure{errc::failed,
+                   "the primary datacenter's CA certificate has the path length 0, so it cannot "
+                   "sign an intermediate CA: have it issued with at least 1"};
   auto made = certificate_for(asked->get(), *by, now_unix_s, valid_s);
   if (!made)
     return made.error();

@@ -77,11 +77,15 @@ std::optional<expiry_notice> notice_of_expiry(const CaRoot& active, std::int64_t
       !is_good_for_long(active, now_unix_s))
     return notice_about("the intermediate CA certificate", signing_end, now_unix_s,
                         "check the connection to the primary datacenter and the replication token");
-  if (root_end - now_unix_s < expiry_warning_s)
-    return notice_about("the root CA certificate", root_end, now_unix_s,
-                        std::string("rotate it with `troupe connect ca set-config`") +
-                            (is_intermediate ? " in the primary datacenter" : ""));
-  return std::nullopt;
+  if (root_end - now_unix_s >= expiry_warning_s)
+    return std::nullopt;
+  const auto root = read_certificate(active.root_cert());
+  const bool is_from_outside = root && X509_self_signed(root->get(), 0) == 0;
+  return notice_about(
+      "the root CA certificate", root_end, now_unix_s,
+      std::string(is_from_outside ? "renew it with `troupe connect ca csr`"
+                                  : "rotate it with `troupe connect ca set-config`") +
+          (is_intermediate ? " in the primary datacenter" : ""));
 }
 
 }  // namespace troupe::messages::certificates

@@ -6,6 +6,7 @@
 #include <vector>
 
 #include "messages/acl/built_in.hpp"
+#include "messages/acl/own_templates.hpp"
 #include "storage/acl/acl_copy.hpp"
 #include "storage/acl/acl_rows.hpp"
 #include "storage/acl/commands.hpp"
@@ -62,6 +63,20 @@ std::string resolve_roles(const transaction& txn,
       [&](const auto& name) { return find_acl_role_named(txn, name); });
 }
 
+// By ID, so that a link follows a renamed template, and never leads to another of its name.
+template <class Holder>
+std::string resolve_templates(const transaction& txn, Holder& holder) {
+  for (auto& link : *holder.mutable_templated_policies()) {
+    if (acl::is_built_in_template_name(link.template_name()))
+      continue;
+    const auto policy = find_acl_policy_named(txn, link.template_name());
+    if (!policy)
+      return "no such ACL templated policy with Name \"" + link.template_name() + "\"";
+    link.set_policy_id(policy->id());
+  }
+  return {};
+}
+
 // -- tokens -------------------------------------------------------------------------
 
 CommandResult put_token(apply_context& batch, const std::optional<AclToken>& before, AclToken row) {
@@ -69,6 +84,8 @@ CommandResult put_token(apply_context& batch, const std::optional<AclToken>& bef
   if (auto why = resolve_policies(txn, *row.mutable_policies()); !why.empty())
     return refused(std::move(why));
   if (auto why = resolve_roles(txn, *row.mutable_roles()); !why.empty())
+    return refused(std::move(why));
+  if (auto why = resolve_templates(txn, row); !why.empty())
     return refused(std::move(why));
   stamp(batch, before, row);
   store_acl_row(txn, row);
@@ -91,6 +108,7 @@ CommandResult create_token(apply_context& batch, AclToken row, const std::string
     copy->set_accessor_id(row.accessor_id());
     copy->set_secret_id(row.secret_id());
     copy->set_create_time(row.create_time());
+    copy->clear_person();
     if (!row.description().empty())
       copy->set_description(row.description());
     row = *std::move(copy);
@@ -112,6 +130,7 @@ CommandResult change_token(apply_context& batch, AclToken row, bool rename) {
   if (!rename)
     row.set_name(before->name());
   row.set_auth_method(before->auth_method());
+  row.set_person(before->person());
   row.set_create_time(before->create_time());
   row.set_expiration_time(before->expiration_time());
   return put_token(batch, before, std::move(row));
@@ -228,6 +247,8 @@ CommandResult set_role(apply_context& batch, messages::AclRoleSet command) {
   if (const auto known = find_acl_role_named(txn, row.name()); known && known->id() != row.id())
     return refused("Invalid Role: A Role with Name \"" + row.name() + "\" already exists");
   if (auto why = resolve_policies(txn, *row.mutable_policies()); !why.empty())
+    return refused(std::move(why));
+  if (auto why = resolve_templates(txn, row); !why.empty())
     return refused(std::move(why));
   stamp(batch, before, row);
   if (before)
@@ -370,6 +391,26 @@ bool names_what_it_writes(const AclWrite& command) {
 }
 
 }  // namespace
+
+unsigned command_traits<AclWrite>::feature_level(const AclWrite& command) {
+  const auto& copied = command.copied();
+  const bool removes = !copied.removed_policy_ids().empty() || !copied.removed_role_ids().empty() ||
+                       !copied.removed_token_ids().empty();
+  auto level =
+      std::max({removes || command.token_set().rename() ? 7U : 0U,
+                acl_token_table::feature_level_of(command.token_set().token()),
+                acl_role_table::feature_level_of(command.role_set().role()),
+                acl_policy_table::feature_level_of(command.policy_set().policy()),
+                acl_auth_method_table::feature_level_of(command.auth_method_set().method()),
+                acl_binding_rule_table::feature_level_of(command.binding_rule_set().rule())});
+  for (const auto& each : copied.policies())
+    level = std::max(level, acl_policy_table::feature_level_of(each));
+  for (const auto& each : copied.roles())
+    level = std::max(level, acl_role_table::feature_level_of(each));
+  for (const auto& each : copied.tokens())
+    level = std::max(level, acl_token_table::feature_level_of(each));
+  return level;
+}
 
 CommandResult apply_acl(apply_context& batch, AclWrite command) {
   if (!names_what_it_writes(command))

@@ -23,12 +23,7 @@ struct command_traits<messages::AclWrite> : without_author {
   static messages::CommandResult apply(apply_context& batch, messages::AclWrite& command) {
     return apply_acl(batch, std::move(command));
   }
-  static unsigned feature_level(const messages::AclWrite& command) {
-    const auto& copied = command.copied();
-    const bool removes = !copied.removed_policy_ids().empty() ||
-                         !copied.removed_role_ids().empty() || !copied.removed_token_ids().empty();
-    return removes || command.token_set().rename() ? 7 : 0;
-  }
+  static unsigned feature_level(const messages::AclWrite& command);
   static std::string_view unknown_part(const messages::AclWrite& command) {
     return command.kind_case() == messages::AclWrite::KIND_NOT_SET ? "an ACL operation" : "";
   }

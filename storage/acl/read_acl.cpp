@@ -1,11 +1,13 @@
 #include "storage/acl/read_acl.hpp"
 
 #include <algorithm>
+#include <map>
 #include <set>
 #include <string>
 #include <utility>
 
 #include "messages/acl/built_in.hpp"
+#include "messages/acl/own_templates.hpp"
 #include "messages/text/ascii.hpp"
 #include "storage/acl/tables.hpp"
 #include "storage/read_indexes.hpp"
@@ -37,9 +39,24 @@ void name_links(const transaction& txn, links& all) {
   all.Swap(&found);
 }
 
+template <class Holder>
+void name_templates(const transaction& txn, Holder& holder) {
+  for (auto all = std::exchange(*holder.mutable_templated_policies(), {}); auto& link : all) {
+    if (!link.policy_id().empty()) {
+      const auto policy = find_acl_policy(txn, link.policy_id());
+      if (!policy)
+        continue;
+      link.set_template_name(policy->name());
+    }
+    *holder.add_templated_policies() = std::move(link);
+  }
+}
+
 std::optional<AclRole> named(const transaction& txn, std::optional<AclRole> role) {
-  if (role)
+  if (role) {
     name_links<acl_policy_table>(txn, *role->mutable_policies());
+    name_templates(txn, *role);
+  }
   return role;
 }
 
@@ -47,6 +64,7 @@ std::optional<AclToken> named(const transaction& txn, std::optional<AclToken> to
   if (token) {
     name_links<acl_policy_table>(txn, *token->mutable_policies());
     name_links<acl_role_table>(txn, *token->mutable_roles());
+    name_templates(txn, *token);
   }
   return token;
 }
@@ -54,6 +72,14 @@ std::optional<AclToken> named(const transaction& txn, std::optional<AclToken> to
 bool has_link(const links& all, std::string_view id) {
   return id.empty() || std::any_of(all.begin(), all.end(), [&](const AclLink& link) {
            return messages::folded(link.id()) == messages::folded(id);
+         });
+}
+
+template <class Holder>
+bool links_policy(const Holder& holder, std::string_view id) {
+  return has_link(holder.policies(), id) ||
+         std::ranges::any_of(holder.templated_policies(), [&](const auto& link) {
+           return messages::folded(link.policy_id()) == messages::folded(id);
          });
 }
 
@@ -85,9 +111,43 @@ void add_identities(const Holder& holder, std::string_view datacenter, messages:
       add_template("builtin/node", each.node_name(), out);
   }
   for (const auto& each : holder.templated_policies()) {
-    if (is_for(each.datacenters(), datacenter))
+    if (each.policy_id().empty() && is_for(each.datacenters(), datacenter))
       add_template(each.template_name(), each.template_variables().name(), out);
   }
+}
+
+// The values with which a token and its roles link each policy, by its ID. A plain link has the
+// empty value, and a link for another datacenter has none.
+using linked_values = std::map<std::string, std::set<std::string>>;
+
+template <class Holder>
+void add_linked_values(const Holder& holder, std::string_view datacenter, linked_values& out) {
+  for (const auto& link : holder.policies())
+    out[link.id()].emplace();
+  for (const auto& link : holder.templated_policies()) {
+    auto& values = out[link.policy_id()];
+    if (is_for(link.datacenters(), datacenter))
+      values.insert(link.template_variables().name());
+  }
+}
+
+// False: the token is refused, and `out` has nothing else.
+bool add_own_template(const AclPolicy& policy, const std::set<std::string>& values,
+                      messages::AclRights& out) {
+  const acl::own_template from(policy.rules());
+  for (const auto& value : values) {
+    const auto rules = from.expand(value);
+    if (!rules)
+      out.clear_sources();
+    auto& source = *out.add_sources();
+    source.set_policy(policy.name() + (rules
+                                           ? " of " + value
+                                           : ", a template that is linked without a valid value"));
+    source.set_rules(rules ? *rules : acl::rules_that_deny_all());
+    if (!rules)
+      return false;
+  }
+  return true;
 }
 
 }  // namespace
@@ -131,7 +191,7 @@ std::uint64_t read_acl_roles(const read_transaction& txn, const messages::AclRol
                              messages::AclRoles& out) {
   for (auto rows = txn.scan<acl_role_table>(); rows.next();) {
     auto role = rows.value();
-    if (has_link(role.policies(), wanted.policy()))
+    if (links_policy(role, wanted.policy()))
       *out.add_roles() = *named(txn, std::move(role));
   }
   // The links show the current names of their targets.
@@ -153,7 +213,7 @@ std::uint64_t read_acl_tokens(const read_transaction& txn, const messages::AclTo
     auto token = rows.value();
     const bool by_method =
         wanted.auth_method().empty() || token.auth_method() == wanted.auth_method();
-    if (by_method && stands_for(token) && has_link(token.policies(), wanted.policy()) &&
+    if (by_method && stands_for(token) && links_policy(token, wanted.policy()) &&
         has_link(token.roles(), wanted.role()))
       *out.add_tokens() = *named(txn, std::move(token));
   }
@@ -198,18 +258,24 @@ std::uint64_t acl_index(const read_transaction& txn) {
 
 void add_acl_sources(const read_transaction& txn, const AclToken& token, messages::AclTokens& out) {
   std::set<std::string> seen;
-  const auto add_policies = [&](const links& all) {
-    for (const auto& link : all) {
-      if (auto policy = find_acl_policy(txn, link.id()); policy && seen.insert(link.id()).second)
-        *out.add_policies() = *std::move(policy);
+  const auto add_policy = [&](const std::string& id) {
+    if (auto policy = seen.insert(id).second ? find_acl_policy(txn, id) : std::nullopt)
+      *out.add_policies() = *std::move(policy);
+  };
+  const auto add_policies = [&](const auto& holder) {
+    for (const auto& link : holder.policies())
+      add_policy(link.id());
+    for (const auto& link : holder.templated_policies()) {
+      if (!link.policy_id().empty())
+        add_policy(link.policy_id());
     }
   };
-  add_policies(token.policies());
+  add_policies(token);
   for (const auto& link : token.roles()) {
     auto role = find_acl_role(txn, link.id());
     if (!role)
       continue;
-    add_policies(role->policies());
+    add_policies(*role);
     *out.add_roles() = *std::move(role);
   }
 }
@@ -232,10 +298,21 @@ void add_acl_rights(messages::AclTokens from, std::string_view datacenter,
   out.set_known(true);
   out.set_accessor_id(token.accessor_id());
   out.set_expiration_time(token.expiration_time());
+  out.set_person(token.person());
   const auto own = messages::folded(datacenter);
+  linked_values values;
+  add_linked_values(token, own, values);
+  for (const auto& role : from.roles())
+    add_linked_values(role, own, values);
   for (auto& policy : *from.mutable_policies()) {
-    if (!is_for(policy.datacenters(), own))
+    const auto linked = values.find(policy.id());  // Consul also lists synthetic ones
+    if (!is_for(policy.datacenters(), own) || (linked != values.end() && linked->second.empty()))
       continue;
+    if (policy.is_template()) {
+      if (!add_own_template(policy, values[policy.id()], out))
+        return;
+      continue;
+    }
     auto& source = *out.add_sources();
     source.set_policy(std::move(*policy.mutable_name()));
     source.set_rules(std::move(*policy.mutable_rules()));

@@ -32,15 +32,21 @@ inline std::uint64_t grants_version(const read_transaction& txn, const std::stri
     version = version * 0x9e3779b97f4a7c15 + (row ? row->modify_index() : 1);
   };
   add(token);
-  auto policies = token->policies();
+  const auto add_policies = [&](const auto& holder) {
+    for (const auto& link : holder.policies())
+      add(txn.get<acl_policy_table>(acl_policy_table::key(link.id())));
+    for (const auto& link : holder.templated_policies()) {
+      if (!link.policy_id().empty())
+        add(txn.get<acl_policy_table>(acl_policy_table::key(link.policy_id())));
+    }
+  };
+  add_policies(*token);
   for (const auto& link : token->roles()) {
     const auto role = txn.get<acl_role_table>(acl_role_table::key(link.id()));
     add(role);
     if (role)
-      policies.MergeFrom(role->policies());
+      add_policies(*role);
   }
-  for (const auto& link : policies)
-    add(txn.get<acl_policy_table>(acl_policy_table::key(link.id())));
   return version;
 }
 

@@ -1,15 +1,25 @@
 // The tables, indexes and watch topics of ACLs.
 #pragma once
 
+#include <algorithm>
 #include <cstddef>
 #include <cstdint>
 #include <string>
 #include <string_view>
 
 #include "messages/acl/acl.pb.h"
+#include "messages/acl/team_features.hpp"
 #include "storage/tables.hpp"
 
 namespace troupe::storage {
+
+// Of a token or role.
+template <class Holder>
+bool links_own_template(const Holder& holder) {
+  return std::ranges::any_of(holder.templated_policies(), [](const auto& each) {
+    return !each.template_name().starts_with("builtin/");
+  });
+}
 
 // Access control. A link is kept by the id of what it leads to; the name beside it is that of the
 // moment it is read.
@@ -18,6 +28,9 @@ struct acl_policy_table {
   static constexpr std::size_t slot = 25;
   static constexpr unsigned feature_level = 0;
   using value = messages::AclPolicy;
+  static unsigned feature_level_of(const value& row) {
+    return row.is_template() ? messages::policy_template_feature_level : 0;
+  }
   static std::string key(std::string_view id) { return folded(id); }
 };
 
@@ -35,6 +48,9 @@ struct acl_role_table {
   static constexpr std::size_t slot = 27;
   static constexpr unsigned feature_level = 0;
   using value = messages::AclRole;
+  static unsigned feature_level_of(const value& row) {
+    return links_own_template(row) ? messages::policy_template_feature_level : 0;
+  }
   static std::string key(std::string_view id) { return folded(id); }
 };
 
@@ -52,6 +68,9 @@ struct acl_token_table {
   static constexpr std::size_t slot = 29;
   static constexpr unsigned feature_level = 0;
   using value = messages::AclToken;
+  static unsigned feature_level_of(const value& row) {
+    return links_own_template(row) ? messages::policy_template_feature_level : 0;
+  }
   static std::string key(std::string_view accessor) { return folded(accessor); }
 };
 
@@ -69,6 +88,9 @@ struct acl_auth_method_table {
   static constexpr std::size_t slot = 31;
   static constexpr unsigned feature_level = 0;
   using value = messages::AclAuthMethod;
+  static unsigned feature_level_of(const value& row) {
+    return row.state_key().empty() ? 0 : messages::oidc_feature_level;
+  }
   static std::string key(std::string_view method) { return folded(method); }
 };
 
@@ -77,6 +99,11 @@ struct acl_binding_rule_table {
   static constexpr std::size_t slot = 32;
   static constexpr unsigned feature_level = 0;
   using value = messages::AclBindingRule;
+  static unsigned feature_level_of(const value& row) {
+    return row.bind_vars().name().find("list.") == std::string::npos
+               ? 0
+               : messages::policy_template_feature_level;
+  }
   static std::string key(std::string_view id) { return folded(id); }
 };
 

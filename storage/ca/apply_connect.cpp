@@ -43,6 +43,13 @@ messages::CommandResult apply_ca_update(apply_context& batch, messages::CaUpdate
     row.set_modify_index(batch.log_index());
     batch.txn().put<ca_configuration_table>("current", row);
   }
+  if (!command.pending_key().empty()) {
+    messages::CaConfiguration pending;
+    pending.set_pending_key(command.pending_key());
+    batch.txn().put<ca_configuration_table>("pending", pending);
+  } else if (command.has_pending_key()) {
+    batch.txn().erase<ca_configuration_table>("pending");
+  }
   if (!command.has_root() && command.forgotten().empty())
     return done();
   for (const auto& id : command.forgotten())

@@ -6,6 +6,7 @@
 #include "messages/ca/enrollment.pb.h"
 #include "messages/ca/revocation.pb.h"
 #include "storage/apply.hpp"
+#include "storage/ca/tables.hpp"
 
 namespace troupe::storage {
 
@@ -29,6 +30,8 @@ struct command_traits<messages::CaUpdate> : with_space_policy<on_full_disk::acce
     return apply_ca_update(batch, std::move(command));
   }
   static unsigned feature_level(const messages::CaUpdate& command) {
+    if (command.has_pending_key())
+      return pending_ca_key_feature_level;
     return command.root().root().signing_cert().empty() ? 0 : 3;
   }
 };

@@ -26,6 +26,11 @@ std::uint64_t read_ca_configuration(const read_transaction& txn, messages::CaCon
   return largest_index(txn, {index_names::ca_roots});
 }
 
+std::string pending_ca_key(const read_transaction& txn) {
+  const auto row = txn.get<ca_configuration_table>("pending");
+  return row ? row->pending_key() : "";
+}
+
 std::optional<messages::CaRootSet> signing_root(const read_transaction& txn) {
   return txn.get<ca_root_table>("active");
 }

@@ -19,4 +19,7 @@ std::uint64_t read_ca_configuration(const read_transaction& txn, messages::CaCon
 // The root that signs, with its key: for servers alone.
 std::optional<messages::CaRootSet> signing_root(const read_transaction& txn);
 
+// Empty: there is none.
+std::string pending_ca_key(const read_transaction& txn);
+
 }  // namespace troupe::storage

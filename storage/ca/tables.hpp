@@ -21,12 +21,17 @@ struct ca_root_table {
   static std::string key_of_former(std::string_view id) { return "former/" + std::string(id); }
 };
 
-// One row, "current"; none: nobody has configured the authority.
+inline constexpr unsigned pending_ca_key_feature_level = 10;
+
+// "current", unless nobody has configured the CA. "pending" has a key that awaits its certificate.
 struct ca_configuration_table {
   static constexpr const char* name = "ca_configuration";
   static constexpr std::size_t slot = 33;
   static constexpr unsigned feature_level = 0;
   using value = messages::CaConfiguration;
+  static unsigned feature_level_of(const value& row) {
+    return row.pending_key().empty() ? 0 : pending_ca_key_feature_level;
+  }
 };
 
 // Who has come by a token for joining, by the token's id.

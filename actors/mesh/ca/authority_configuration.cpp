@@ -71,8 +71,9 @@ class configuration_flow : public std::enable_shared_from_this<configuration_flo
       return;
     if (planned.refused_with() != 0)
       return fail(to_caf({static_cast<errc>(planned.refused_with()), planned.why()}));
+    response_.set_csr(planned.csr());
     if (!planned.has_update()) {
-      promise_.deliver(m::CaConfigured());
+      promise_.deliver(response_);
       return;
     }
     auto proposal = as_this_node<m::Propose>();
@@ -87,7 +88,7 @@ class configuration_flow : public std::enable_shared_from_this<configuration_flo
     if (!outcome.error().empty())
       fail(to_caf({errc::failed, outcome.error()}));
     else if (outcome.done())
-      promise_.deliver(m::CaConfigured());
+      promise_.deliver(response_);
     else if (plans_ < ca_plans_max && !is_late_)
       plan();
     else
@@ -103,6 +104,7 @@ class configuration_flow : public std::enable_shared_from_this<configuration_flo
   state_reader_actor reader_;
   m::CaConfigure request_;
   caf::typed_response_promise<m::CaConfigured> promise_;
+  m::CaConfigured response_;
   int plans_ = 0;
   bool is_planning_ = false;
   bool is_late_ = false;

@@ -7,6 +7,7 @@
 #include "messages/ca/ingress_names.hpp"
 #include "messages/ca/intermediate.hpp"
 #include "messages/ca/leaf.hpp"
+#include "messages/ca/outside_signing.hpp"
 #include "storage/ca/read_authority.hpp"
 #include "storage/config_entry/tables.hpp"
 
@@ -87,10 +88,19 @@ std::uint64_t query<m::CaConfigure>::run(const read_transaction& txn, const m::C
     refuse(no_root, out);
     return index;
   }
+  const auto pending_key = storage::pending_ca_key(txn);
+  if (request.has_csr()) {
+    if (auto planned =
+            m::certificates::plan_signing_request(*root, current, pending_key, request.csr()))
+      out.MergeFrom(*planned);
+    else
+      refuse(planned.error(), out);
+    return index;
+  }
   auto update =
       request.has_brought()
           ? m::certificates::plan_brought_root(*root, current, request.brought(), request.now_ns())
-          : m::certificates::plan_update(*root, current, request.wanted(), request.now_ns());
+          : m::certificates::plan_configuration(*root, current, pending_key, request);
   if (!update) {
     refuse(update.error(), out);
     return index;

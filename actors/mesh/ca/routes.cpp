@@ -124,6 +124,9 @@ early_response<m::JoinToken> rule<m::JoinTokenRequest>::settle(m::JoinTokenReque
 
 bool rule<m::CaConfigure>::route(m::CaConfigure& request, router::router_state& router) {
   const auto& given = router.needs();
+  request.set_datacenter(router.own_node().datacenter);
+  const auto& datacenters = given.others.expected_datacenters;
+  request.set_is_federated(datacenters && datacenters().size() > 1);
   auto promise = router.make_response_promise<m::CaConfigured>();
   router::configure_authority(router, given.state_reader, std::move(request), promise);
   return true;

@@ -112,7 +112,9 @@ class outside_fetch : public std::enable_shared_from_this<outside_fetch> {
     http_client::transfer_options options{.tls = tls_, .proxy = *proxy, .imitates_go = true};
     options.headers = {{"Accept", "application/json"}, {"Connection", "close"}};
     if (!request_.body().empty())
-      options.headers.emplace_back("Content-Type", "application/json");
+      options.headers.emplace_back("Content-Type", request_.is_form()
+                                                       ? "application/x-www-form-urlencoded"
+                                                       : "application/json");
     if (!request_.authorization().empty())
       options.headers.emplace_back("Authorization", request_.authorization());
     options.on_body = [this](const http_client::response&, std::string_view piece) {
@@ -149,7 +151,8 @@ class outside_fetch : public std::enable_shared_from_this<outside_fetch> {
       return finish("too many redirects");
     if (url_.uses_tls() && !next->uses_tls())
       return finish("refused a redirect from https to http");
-    if (!request_.authorization().empty() && (next->host != url_.host || next->port != url_.port))
+    if ((request_.is_form() || !request_.authorization().empty()) &&
+        (next->host != url_.host || next->port != url_.port))
       return finish("refused a redirect that would send credentials to another server");
     url_ = *std::move(next);
     send();

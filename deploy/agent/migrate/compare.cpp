@@ -129,6 +129,11 @@ record describe(const messages::CaRootSet& row) {
 }
 
 record describe(messages::CaConfiguration row) {
+  if (!row.pending_key().empty()) {
+    auto made = make_record(row, "configuration", "pending CA key");
+    made.may_vanish = "only in troupe";
+    return made;
+  }
   row.clear_written_config();  // only another spelling of Config
   return make_record(row, "configuration", "CA");
 }

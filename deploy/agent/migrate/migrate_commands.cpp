@@ -129,6 +129,8 @@ int run_export(cli::command_context& ctx) {
   std::string output;
   std::string directory;
   bool accepts_loss = false;
+  snapshot_target input;
+  add_decrypt_flag(ctx, input);
   ctx.flags
       .add("consul-version", &version,
            "Version of Consul that will read it, from 1.14 to 1.22. Required.")
@@ -142,7 +144,7 @@ int run_export(cli::command_context& ctx) {
   const auto target = parse_export_version(version);
   if (!target)
     return ctx.usage_error(target.error().detail);
-  auto source = saved_state::open(ctx.flags.rest().front(), ctx);
+  auto source = saved_state::open(ctx.flags.rest().front(), ctx, input);
   if (source && source->conversion())
     return cli::wrong_usage(ctx, "this is a snapshot of Consul already");
   findings found;
@@ -278,6 +280,7 @@ int run_verify(cli::command_context& ctx) {
   std::string file;
   std::uint64_t listed_max = 20;
   snapshot_target target{&ctx.client};
+  add_decrypt_flag(ctx, target);
   ctx.flags
       .add("snapshot", &file,
            "Snapshot file to compare with: Consul's, or after a move back troupe's.")
@@ -291,6 +294,8 @@ int run_verify(cli::command_context& ctx) {
     return *done;
   if (file.empty() != consul.has_address())
     return ctx.usage_error("Give either -snapshot or -consul-http-addr.");
+  if (file.empty() && target.filter)
+    return ctx.usage_error("-filter needs -snapshot.");
   auto after = saved_state::download(ctx.client, ctx);
   if (after && after->conversion() && file.empty())
     return cli::wrong_usage(ctx, "-http-addr is a Consul agent; it must name a troupe agent");

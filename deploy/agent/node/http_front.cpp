@@ -74,7 +74,7 @@ gateway::connection_options connection_options_of(const agent_config& config) {
 gateway::accessor_lookup accessor_lookup_of(const gateway::spawned_gateway& spawned) {
   // The lane keeps the gateway alive.
   return [&resolver = dynamic_cast<gateway::gateway&>(*spawned.entry)](
-             const std::string& secret, std::function<void(std::string)> done) {
+             const std::string& secret, std::function<void(gateway::audited_caller)> done) {
     const auto& rules = resolver.own_node().access;
     if (!rules)
       return done({});
@@ -85,7 +85,8 @@ gateway::accessor_lookup accessor_lookup_of(const gateway::spawned_gateway& spaw
       return done({});
     resolver.when_known(asked, [&rules, asked, done = std::move(done)] {
       const auto caller = rules->find(asked);
-      done(caller ? (*caller)->accessor : std::string());
+      done(caller ? gateway::audited_caller{(*caller)->accessor, (*caller)->person}
+                  : gateway::audited_caller());
     });
   };
 }

@@ -171,6 +171,10 @@ messages::result<std::vector<json::object>> template_flags::load(const texts& va
     if (!messages::folded(each).starts_with(variable))
       return messages::failure{messages::errc::bad_request,
                                fmt::format("invalid -var \"{}\": expected name:VALUE", each)};
+    if (!name.empty() && name != each.substr(variable.size()))
+      return messages::failure{
+          messages::errc::bad_request,
+          "-var has one value for all templated policies; for several, use -templated-policy-file"};
     name = each.substr(variable.size());
   }
   std::vector<json::object> all;

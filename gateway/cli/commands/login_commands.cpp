@@ -11,6 +11,7 @@
 
 #include "gateway/cli/command_context.hpp"
 #include "gateway/cli/commands/acl_parts.hpp"
+#include "gateway/cli/commands/oidc_login.hpp"
 #include "gateway/cli/owner_file.hpp"
 #include "messages/hcl/parse_options.hpp"
 #include "messages/text/ascii.hpp"
@@ -48,7 +49,7 @@ struct auth_method_given {
         .add("kubernetes-service-account-jwt", &account,
              "Service account JWT for calls to the Kubernetes TokenReview API.");
     if (is_new)
-      flags.add("type", &type, "Type of the auth method: jwt or kubernetes. Required.");
+      flags.add("type", &type, "Type of the auth method: jwt, kubernetes or oidc. Required.");
   }
 
   messages::result<void> apply_to(json::object& body, const terminal& with) const {
@@ -142,7 +143,9 @@ struct binding_rule_given {
         .add("bind-name", &name,
              "Name of the identity, role or policy to grant. ${value.NAME} expands to an attribute "
              "of the login.")
-        .add("bind-vars", &variables, "Variable for a templated policy, such as name=web.")
+        .add("bind-vars", &variables,
+             "Variable for a templated policy, such as name=web. With ${list.NAME}, it is granted "
+             "for each element.")
         .add("selector", &selector,
              "Expression that a login must match, such as value.team==ops. An empty selector "
              "matches every login.")
@@ -302,52 +305,75 @@ struct aws_login_flags {
   }
 };
 
+messages::result<json::object> log_in_by_bearer(const command_context& ctx,
+                                                const std::string& method, const json::object& meta,
+                                                const std::string& bearer) {
+  const json::object body{{"AuthMethod", method}, {"BearerToken", bearer}, {"Meta", meta}};
+  const auto made =
+      ctx.client.expect<json_object>("POST", "/v1/acl/login", {}, json::serialize(body));
+  if (!made)
+    return made.error();
+  return made->value;
+}
+
 int log_in(command_context& ctx) {
   acl_request request(ctx, acl_request::format_unused);
   std::string method;
   std::string bearer;
   std::string sink;
   std::string type;
+  std::string callback = "localhost:8550";
   aws_login_flags aws;
   aws.add_flags(ctx.flags);
   std::map<std::string, std::string> meta;
   ctx.flags.add("method", &method, "Name of the auth method to log in with. Required.")
-      .add("type", &type, "Type of the auth method: jwt or kubernetes. Optional.")
+      .add("type", &type, "Type of the auth method: jwt, kubernetes or oidc. Required for oidc.")
+      .add("oidc-callback-listen-addr", &callback,
+           "Loopback address that receives the browser's redirect, at /oidc/callback.")
       .add("bearer-token-file", &bearer,
-           "File that contains the bearer token (a JWT) to authenticate with. Required.")
+           "File that contains the bearer token (a JWT) to authenticate with. Required, except for "
+           "oidc.")
       .add("token-sink-file", &sink, "File to write the new token's secret ID to. Required.")
       .add("meta", &meta, "Metadata to record in the new token, as key=value. Can be repeated.");
   if (const auto done = request.parse())
     return *done;
   if (aws.any())
     type = "aws-iam";
-  if (!type.empty() && type != "jwt" && type != "kubernetes")
+  const bool is_oidc = type == "oidc";
+  if (!type.empty() && type != "jwt" && type != "kubernetes" && !is_oidc)
     return ctx.fail(
         fmt::format("Login of type \"{}\" is not supported; use a jwt or kubernetes auth method "
-                    "with -bearer-token-file",
+                    "with -bearer-token-file, or -type=oidc",
                     type));
-  if (method.empty() || bearer.empty() || sink.empty())
+  if (is_oidc && (method.empty() || sink.empty() || !bearer.empty()))
+    return ctx.fail(
+        "-type=oidc needs '-method' and '-token-sink-file', and no '-bearer-token-file'");
+  if (!method.empty() && !sink.empty() && bearer.empty() && type.empty())
+    return ctx.fail(
+        "Missing required '-bearer-token-file' flag, or -type=oidc for a login in the browser");
+  if (method.empty() || (bearer.empty() && !is_oidc) || sink.empty())
     return ctx.fail(
         "Missing required '-method', '-bearer-token-file' or '-token-sink-file' "
         "flag");
-  auto shown = text_argument("@" + bearer, ctx);
+  auto shown = is_oidc ? std::string() : text_argument("@" + bearer, ctx);
   if (!shown)
     return ctx.fail("Error reading bearer token: " + shown.error().detail);
   while (!shown->empty() && (shown->back() == '\n' || shown->back() == '\r'))
     shown->pop_back();
-  json::object body{{"AuthMethod", method}, {"BearerToken", *shown}};
   json::object says;
   for (const auto& [key, value] : meta)
     says[key] = value;
-  body["Meta"] = std::move(says);
-  const auto made =
-      ctx.client.expect<json_object>("POST", "/v1/acl/login", {}, json::serialize(body));
+  const auto made = is_oidc ? log_in_by_browser(ctx, method, says, callback)
+                            : log_in_by_bearer(ctx, method, says, *shown);
   if (!made)
     return failed_request(ctx, "Error logging in", made.error());
   std::error_code ignored;  // the write reports it
   std::filesystem::create_directories(std::filesystem::path(sink).parent_path(), ignored);
-  if (auto kept = write_for_owner(sink, text_at(made->value, "SecretID")); !kept)
+  if (auto kept = write_for_owner(sink, text_at(*made, "SecretID")); !kept)
     return failed_request(ctx, "Error writing token to file sink", kept.error());
+  if (is_oidc)
+    ctx.err(fmt::format("Logged in as {}, until {}\n", text_at(*made, "Description"),
+                        text_at(*made, "ExpirationTime")));
   return 0;
 }
 
@@ -364,8 +390,8 @@ int log_out(command_context& ctx) {
 std::vector<command> login_commands() {
   return {
       {"acl auth-method create", "Create an auth method", syntax::strict("[options]"),
-       "Creates an auth method, which exchanges a signed JWT or a Kubernetes service account token "
-       "for an ACL token.",
+       "Creates an auth method, which exchanges a signed JWT, a Kubernetes service account token "
+       "or a person's OIDC login for an ACL token.",
        "$0 acl auth-method create -name=ci -type=jwt -config=@ci.json", create_auth_method},
       {"acl auth-method read", "Show an auth method", syntax::lenient("[options]"),
        "Shows an auth method and its configuration.", "$0 acl auth-method read -name=ci",
@@ -397,9 +423,12 @@ std::vector<command> login_commands() {
        "Lists the binding rules of all auth methods, or of the one given by -method.",
        "$0 acl binding-rule list", list_binding_rules},
       {"login", "Log in with an auth method", syntax::strict("[options]"),
-       "Exchanges a bearer token for an ACL token, and writes the secret ID to a file that only "
+       "Exchanges a bearer token, or a login in the browser, for an ACL token, and writes the "
+       "secret ID to a file that only "
        "its owner can read.",
-       "$0 login -method=ci -bearer-token-file=job.jwt -token-sink-file=token", log_in},
+       "$0 login -method=ci -bearer-token-file=job.jwt -token-sink-file=token\n"
+       "$0 login -method=sso -type=oidc -token-sink-file=token",
+       log_in},
       {"logout", "Destroy a token created by login", syntax::strict("[options]"),
        "Destroys the ACL token that authenticates this request. The token must have been created "
        "by `$0 login`.",

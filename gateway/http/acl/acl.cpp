@@ -44,7 +44,9 @@ m::AclRole* known_role(m::AclWrite& write) {
   return write.mutable_role_set()->mutable_role();
 }
 
-void write_rule_warnings(m::json_writer& out, const m::AclPolicy& policy) {
+void write_rule_notes(m::json_writer& out, const m::AclPolicy& policy) {
+  if (policy.is_template())
+    out.key("Template").boolean(true);
   // Hashes of texts without a warning, so that a list does not parse every policy again.
   static std::array<std::atomic<std::size_t>, 32'768> flawless;
   const auto hash = std::hash<std::string>()(policy.rules());
@@ -284,7 +286,7 @@ api_response acl_policy_list::render(m::AclPolicies& answer, const api_request& 
     }
     out.key("Hash").base64(policy.hash()).key("CreateIndex").number(policy.create_index());
     out.key("ModifyIndex").number(policy.modify_index());
-    write_rule_warnings(out, policy);
+    write_rule_notes(out, policy);
     out.end_object();
   }
   out.end_array();

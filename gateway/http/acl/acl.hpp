@@ -152,6 +152,17 @@ struct acl_login : endpoint<m::AclLogin> {
   static m::result<message> parse(api_request& http);
   static api_response render(reply& answer, const api_request& http);
 };
+struct acl_oidc_auth_url : endpoint<m::AclLogin> {
+  static m::result<message> parse(api_request& http);
+  static api_response render(reply& answer, const api_request& http);
+};
+struct acl_oidc_callback : acl_login {
+  static m::result<message> parse(api_request& http);
+};
+struct acl_oidc_methods : acl_read<m::AclAuthMethodsQuery> {
+  static m::result<message> parse(api_request& http);
+  static api_response render(reply& answer, const api_request& http);
+};
 struct acl_logout : acl_write {
   static m::result<message> parse(api_request& http);
   static api_response render(reply& answer, const api_request& http);

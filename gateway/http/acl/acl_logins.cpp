@@ -5,6 +5,7 @@
 #include "gateway/http/acl/acl_rows.hpp"
 #include "messages/acl/acl_body.pb.h"
 #include "messages/error_reason.hpp"
+#include "messages/json/json_writer.hpp"
 
 namespace troupe::gateway {
 
@@ -157,6 +158,66 @@ result<m::AclLogin> acl_login::parse(api_request& http) {
 
 api_response acl_login::render(m::AclLoggedIn& answer, const api_request& http) {
   return json_response(answer.token(), http.pretty);
+}
+
+result<m::AclLogin> acl_oidc_auth_url::parse(api_request& http) {
+  m::AclOidcAuthUrlBody body;
+  if (auto read = decode(http, body, "Failed to decode request body"); !read)
+    return read.error();
+  m::AclLogin login;
+  *login.mutable_context() = context_of(http);
+  login.set_auth_method(body.auth_method());
+  login.mutable_meta()->swap(*body.mutable_meta());
+  login.mutable_oidc()->set_client_nonce(body.client_nonce());
+  login.mutable_oidc()->set_redirect_uri(body.redirect_uri());
+  return login;
+}
+
+api_response acl_oidc_auth_url::render(m::AclLoggedIn& answer, const api_request& http) {
+  api_response response;
+  response.content_type = json_type;
+  m::json_writer out(response.body, http.pretty);
+  out.begin_object().key("AuthURL").text(answer.auth_url()).end_object();
+  return response;
+}
+
+result<m::AclLogin> acl_oidc_callback::parse(api_request& http) {
+  m::AclOidcCallbackBody body;
+  if (auto read = decode(http, body, "Failed to decode request body"); !read)
+    return read.error();
+  m::AclLogin login;
+  *login.mutable_context() = context_of(http);
+  login.set_auth_method(body.auth_method());
+  auto& step = *login.mutable_oidc();
+  step.set_is_callback(true);
+  step.set_client_nonce(body.client_nonce());
+  step.set_state(body.state());
+  step.set_code(body.code());
+  return login;
+}
+
+result<m::AclAuthMethodsQuery> acl_oidc_methods::parse(api_request& http) {
+  auto query = read_query<m::AclAuthMethodsQuery>(http);
+  if (query)
+    query->set_for_login(true);
+  return query;
+}
+
+// An older server ignores for_login.
+api_response acl_oidc_methods::render(m::AclAuthMethods& answer, const api_request& http) {
+  api_response response;
+  response.content_type = json_type;
+  m::json_writer out(response.body, http.pretty);
+  out.begin_array();
+  for (const auto& each : answer.methods()) {
+    if (each.type() != "oidc")
+      continue;
+    out.begin_object().key("Name").text(each.name());
+    out.key("DisplayName").text(each.display_name()).end_object();
+  }
+  out.end_array();
+  add_query_meta(response, answer.meta(), acl_style);
+  return response;
 }
 
 result<m::Propose> acl_logout::parse(api_request& http) {

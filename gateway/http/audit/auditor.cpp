@@ -25,9 +25,9 @@ void auditor::begin(exchange& what) {
   what.audit = std::make_shared<audit_record>(what.request, caller.token(), actors::unix_now_ns());
   pending_.try_emplace(what.audit);
   lookup_(caller.token(),
-          [self = weak_from_this(), record = std::weak_ptr(what.audit)](std::string accessor) {
+          [self = weak_from_this(), record = std::weak_ptr(what.audit)](audited_caller found) {
             if (const auto alive = self.lock())
-              alive->on_accessor(record.lock(), std::move(accessor));
+              alive->on_accessor(record.lock(), std::move(found));
           });
 }
 
@@ -53,10 +53,10 @@ void auditor::finish(exchange& what, const api_response* response) {
     on_accessor(record, {});
 }
 
-void auditor::on_accessor(const record_ptr& record, std::string accessor) {
+void auditor::on_accessor(const record_ptr& record, audited_caller caller) {
   if (!record)
     return;
-  record->accessor = std::move(accessor);
+  record->caller = std::move(caller);
   const auto entry = pending_.extract(record);
   if (entry.empty())
     return;

@@ -9,13 +9,14 @@
 #include <string>
 #include <utility>
 
+#include "gateway/http/audit/record.hpp"
 #include "gateway/http/exchange.hpp"
 
 namespace troupe::gateway {
 
 // Calls `done` on the same thread, perhaps at once. The accessor of an unknown token is empty.
 using accessor_lookup =
-    std::function<void(const std::string& secret, std::function<void(std::string accessor)> done)>;
+    std::function<void(const std::string& secret, std::function<void(audited_caller)> done)>;
 
 class auditor : public std::enable_shared_from_this<auditor> {
  public:
@@ -42,7 +43,7 @@ class auditor : public std::enable_shared_from_this<auditor> {
     std::function<void()> handle;
   };
 
-  void on_accessor(const record_ptr& record, std::string accessor);
+  void on_accessor(const record_ptr& record, audited_caller caller);
 
   std::string node_;
   accessor_lookup lookup_;

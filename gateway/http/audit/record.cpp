@@ -54,6 +54,7 @@ void audit_record::note_reply(const google::protobuf::Message& message) {
     is_filtered_ = read->meta().filtered();
   } else if (const auto* login = dynamic_cast<const messages::AclLoggedIn*>(&message)) {
     stored = objects_in(login->token(), declared_);
+    new_person_ = login->token().person();
     stored.insert(stored.end(), objects_.begin(), objects_.end());
   } else if (const auto* result = dynamic_cast<const messages::CommandResult*>(&message)) {
     is_denied_ = has_denied_operation(result->txn());
@@ -121,7 +122,10 @@ std::string audit_record::line(std::string_view node) const {
   std::string text;
   messages::json_writer out(text);
   out.begin_object().key("time").text(time).key("node").text(node);
-  out.key("accessor").text(accessor).key("operation").text(operation_);
+  out.key("accessor").text(caller.accessor);
+  if (const auto& person = new_person_.empty() ? caller.person : new_person_; !person.empty())
+    out.key("person").text(person);
+  out.key("operation").text(operation_);
   out.key("resource").begin_object().key("path").text(path_);
   if (!parameters_.empty()) {
     out.key("query").begin_object();

@@ -13,6 +13,11 @@
 
 namespace troupe::gateway {
 
+struct audited_caller {
+  std::string accessor = {};  // empty: ACLs are off, or the token could not be resolved
+  std::string person = {};
+};
+
 class audit_record {
  public:
   audit_record(const api_request& request, std::string caller_secret, std::int64_t unix_ns);
@@ -27,7 +32,7 @@ class audit_record {
   // One JSON object and a newline.
   std::string line(std::string_view node) const;
 
-  std::string accessor;  // empty: ACLs are off, or the token could not be resolved
+  audited_caller caller;
 
  private:
   void set_objects(std::vector<audit_object> objects);
@@ -40,6 +45,7 @@ class audit_record {
   std::string path_;
   std::vector<query_parameter> parameters_;
   std::string source_;
+  std::string new_person_;  // who has logged in by this request
   audited_objects declared_;
   std::vector<audit_object> objects_;
   std::size_t objects_omitted_ = 0;

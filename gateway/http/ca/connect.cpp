@@ -117,6 +117,26 @@ api_response connect_ca_configure::render(m::CaConfigured&, const api_request&) 
   return {};
 }
 
+result<m::CaConfigure> connect_ca_csr::parse(api_request& http) {
+  auto request = write_request<m::CaConfigure>(http);
+  if (!request)
+    return request;
+  // An older server ignores `csr`, and must not take the rest for an empty configuration.
+  request->mutable_wanted()->set_provider("a signing request, which needs troupe 0.14.0");
+  auto& options = *request->mutable_csr();
+  if (auto read = http.body.empty() ? result<void>() : decode_body(http, options, {}); !read)
+    return read.error();
+  return request;
+}
+
+api_response connect_ca_csr::render(m::CaConfigured& answer, const api_request& http) {
+  api_response response;
+  response.content_type = json_type;
+  m::json_writer out(response.body, http.pretty);
+  out.begin_object().key("CSR").text(answer.csr()).end_object();
+  return response;
+}
+
 result<m::LeafQuery> agent_ca_leaf::parse(api_request& http) {
   if (http.path_tail().empty())
     return failure{errc::failed, "URI must be either service, agent, server, or kind"};

@@ -29,6 +29,11 @@ struct connect_ca_configure : endpoint<m::CaConfigure> {
   static api_response render(reply& answer, const api_request& http);
 };
 
+struct connect_ca_csr : endpoint<m::CaConfigure> {
+  static m::result<message> parse(api_request& http);
+  static api_response render(reply& answer, const api_request& http);
+};
+
 // A service's certificate with its key. Blocks while it is the one that ?index= names.
 struct agent_ca_leaf : endpoint<m::LeafQuery, m::LeafCertificate, target::leaves> {
   static m::result<message> parse(api_request& http);

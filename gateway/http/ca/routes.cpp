@@ -36,6 +36,10 @@ constexpr operation ca_operations[] = {
     {section::service_mesh, "PUT /v1/connect/ca/configuration", serve<connect_ca_configure>, stored_ca_route,
      {.summary = "Configure the CA", .description = "A new key or root certificate rotates the root.",
       .acl = "operator:write", .query = "dc", .body = "CaConfiguration"}},
+    {section::service_mesh, "POST /v1/connect/ca/csr", serve<connect_ca_csr>, small_ca_route,
+     {.summary = "Create a signing request for the CA",
+      .description = "Its key stays on the servers. Configure the signed certificate as RootCert.",
+      .acl = "operator:write", .query = "dc", .optional_body = "CaRequestOptions", .response = "CaSigningRequest"}},
     {section::operator_, "PUT /v1/operator/join-token", serve<make_join_token>, small_ca_route,
      {.summary = "Create a join token", .acl = "acl:write", .query = "dc", .optional_body = "JoinTokenRequest",
       .response = "JoinToken"}},
@@ -48,6 +52,7 @@ constexpr operation ca_operations[] = {
 
 constexpr api_definition ca_definitions[] = {
     define_parameter("pem", "boolean", "Return the certificates as PEM."),
+    define_schema("CaSigningRequest", "CSR:string"),
     define_schema("PeeredServiceName", "ServiceName:GatewayServiceName Peer:string"),
     define_schema("StoredCaConfiguration",
         "Provider:string Config:CaSettings State:string{}? ForceWithoutCrossSigning:boolean CreateIndex:integer "

@@ -164,7 +164,8 @@ void export_mesh_row(exporter& to, const saved_state& state) {
     export_entry(to, *std::move(entry));
   if (auto root = state.row<storage::ca_root_table>())
     to.roots.push_back(*std::move(root));
-  if (auto configuration = state.row<storage::ca_configuration_table>())
+  if (auto configuration = state.row<storage::ca_configuration_table>();
+      configuration && configuration->pending_key().empty())
     to.ca = *std::move(configuration);
 }
 

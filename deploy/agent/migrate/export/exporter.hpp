@@ -9,6 +9,7 @@
 #include "actors/rpc/consul/request_table.hpp"
 #include "deploy/agent/migrate/findings.hpp"
 #include "deploy/agent/migrate/saved_state.hpp"
+#include "messages/acl/acl.pb.h"
 #include "messages/ca/connect.pb.h"
 #include "messages/cluster/raft.pb.h"
 #include "messages/extensions/extension.hpp"
@@ -81,6 +82,8 @@ class exporter {
   const std::uint64_t index;
   const versions::release version;
   std::set<std::string> made_policies;
+  std::map<std::string, messages::AclPolicy>
+      policies;  // by ID; their table precedes those of links
   std::vector<messages::CaRootSet> roots;
   messages::CaConfiguration ca;
 

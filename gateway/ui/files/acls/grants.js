@@ -14,7 +14,9 @@ export async function read_choices(dc) {
     get("acl/roles", {dc}),
     get("acl/templated-policies"),
   ]);
-  return {policies: policies ?? [], roles: roles ?? [], templates: templates ?? {}};
+  const all = /** @type {(Link & {Template?: boolean})[]} */ (policies ?? []);
+  const own = Object.fromEntries(all.filter(each => each.Template).map(each => [each.Name, {Schema: "name"}]));
+  return {policies: all.filter(each => !each.Template), roles: roles ?? [], templates: {...templates, ...own}};
 }
 
 /** @param {string[] | undefined} names */

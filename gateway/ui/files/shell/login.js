@@ -1,9 +1,10 @@
 // Logging in and out, and noticing that the token has expired or been deleted.
-import {ApiError, get, query} from "../core/api.js";
+import {ApiError, get, message_of, query} from "../core/api.js";
 import {acls_enabled} from "../core/config.js";
-import {dialog} from "../core/dialogs.js";
+import {dialog, notify_error} from "../core/dialogs.js";
 import {button, by_id, field, fill, h, user_text} from "../core/dom.js";
 import {session, set_token, token} from "../core/session.js";
+import {begin_sso, end_sso, finish_sso, sso_methods} from "./sso.js";
 
 const verify_every_ms = 15000;
 
@@ -29,6 +30,26 @@ async function identify(secret) {
   }
 }
 
+function sso_buttons() {
+  const [element, problem] = [h("div", {class: "providers"}), h("p", {class: "critical", role: "alert"})];
+  /** @param {import("./sso.js").Method} method */
+  const button_for = method =>
+    button(`Log in with ${method.DisplayName || method.Name}`, () =>
+      begin_sso(method.Name).catch(error => fill(problem, message_of(error))),
+    );
+  // Without the list, as under older servers, a token still works.
+  sso_methods().then(
+    all => all.length && fill(element, all.map(button_for), problem),
+    () => {},
+  );
+  return element;
+}
+
+function log_out() {
+  if (!is_rejected) end_sso(token()).catch(error => notify_error(`The token is still valid: ${message_of(error)}`));
+  set_token("");
+}
+
 export function log_in() {
   const input = h("input", {type: "password", required: true, autocomplete: "off"});
   const submit = async () => {
@@ -41,14 +62,14 @@ export function log_in() {
     set_token(secret);
   };
   const hint = "The secret ID of an ACL token. This browser keeps it for all tabs until you log out.";
-  return dialog("Log in", field("Token", input, hint), {action: "Log in", submit});
+  return dialog("Log in", [sso_buttons(), field("Token", input, hint)], {action: "Log in", submit});
 }
 
 function draw() {
   fill(
     by_id("account"),
     token() && user_text(is_rejected ? "Invalid token" : description, {class: "quiet"}),
-    token() ? button("Log out", () => set_token("")) : button("Log in", log_in, {class: "primary"}),
+    token() ? button("Log out", log_out) : button("Log in", log_in, {class: "primary"}),
   );
   session.dispatchEvent(new Event("verified"));
 }
@@ -78,4 +99,5 @@ if (acls_enabled) {
   session.addEventListener("rejected", () => is_rejected || verify());
   setInterval(() => document.hidden || verify(), verify_every_ms);
   start();
+  finish_sso().catch(notify_error);
 }
