@@ -12,6 +12,8 @@ import pytest
 from plugged.program import SECONDS
 from support.access import DENY, ROOT, ask, run, token_for
 from support.agent import answer, wait_for
+from support.certificates import openssl
+from support.mesh_traffic import wait_for_ca
 from support.ports import free_port
 from support.volumes import MIB, needs_root, reason, volumes  # noqa: F401
 
@@ -96,3 +98,19 @@ def test_vault_keeps_its_lock_and_its_writes_beside_a_runaway_writer(agents, pro
     assert set(refusals) == {"quota_exceeded"}
     assert ask(server, "GET", "/v1/kv/vault/core/lock", ROOT).json() == [lock] and vault.call("GET", "sys/leader")["is_self"]
     assert [vault.call("GET", f"secret/{n + 1}")["data"]["value"] for n in range(len(secrets))] == secrets
+
+
+def test_vaults_pki_engine_signs_the_mesh_ca_and_renews_it(agents, programs, tmp_path):
+    server = wait_for_ca(agents(config=DENY))
+    vault = Vault(programs("vault", path=VAULT), server, token_for(server, VAULT_RULES)["SecretID"])
+    vault.initialize()
+    vault.call("POST", "sys/mounts/pki", {"type": "pki", "config": {"max_lease_ttl": "87600h"}})
+    root = vault.call("POST", "pki/root/generate/internal", {"common_name": "Company", "ttl": "87600h"})["data"]["certificate"]
+    (tmp_path / "root.pem").write_text(root)
+    for _ in range(2):
+        request = {"csr": run(server, "connect ca csr").stdout, "use_csr_values": True, "ttl": "2160h"}
+        issued = vault.call("POST", "pki/root/sign-intermediate", request)["data"]["certificate"]
+        done = run(server, "connect ca set-config", "-root-cert=-", input=f"{issued}\n{root}")
+        assert done.returncode == 0, done.stderr
+    (tmp_path / "leaf.pem").write_text(ask(server, "GET", "/v1/agent/connect/ca/leaf/web", ROOT).json()["CertPEM"])
+    assert openssl("verify", "-CAfile", "root.pem", "-untrusted", "leaf.pem", "leaf.pem", cwd=tmp_path)

@@ -45,6 +45,24 @@ def closed_port():
 
 
 @pytest.fixture
+def providers():
+    """providers(*redirect_uris) starts an OIDC provider."""
+    from support import oidc
+    from support.agent import wait_for
+
+    started = []
+
+    def start(*redirect_uris, **more):
+        started.append(oidc.Provider(free_port(), [oidc.CLI_CALLBACK, *redirect_uris], **more))
+        wait_for(lambda: oidc.is_up(started[-1].url), 60, what="the provider")
+        return started[-1]
+
+    yield start
+    for each in started:
+        each.close()
+
+
+@pytest.fixture
 def envoys(tmp_path):
     from support.envoy_mesh import EnvoyMesh
 

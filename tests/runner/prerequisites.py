@@ -58,6 +58,8 @@ def preparations():
         step("prepare previous", ["python3", TESTS / "upgrade/old_release.py", list(RELEASES)[-1], TREE], needs=()),
         prepare("python"),
         prepare("js"),
+        prepare("oidc"),
+        prepare("keycloak", needs=("install plugged packages",)),
         prepare("kubernetes", locks=("micromamba",)),
         prepare("seaweedfs", locks=("micromamba",)),
         prepare("vault", locks=("micromamba",)),

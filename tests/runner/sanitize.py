@@ -51,7 +51,7 @@ class SanitizedPytest(Pytest):
 
 
 def sanitize_jobs(kinds, files, slots):
-    needs = ("prepare python", "prepare seaweedfs", "prepare kubernetes", "build test_programs")
+    needs = ("prepare python", "prepare seaweedfs", "prepare kubernetes", "prepare oidc", "build test_programs")
     suites = {"process": {"arguments": files or [TESTS / "process"], "workers": slots // 4}}
     if not files:
         suites["process"]["options"] = ("-m", "not alone and not consul")

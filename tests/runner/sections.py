@@ -85,9 +85,14 @@ def lives(section, *options, **more):
 def default_jobs(slots):
     """The longest start first. The fault tests load the machine, so they come last, beside sections that only wait."""
     half, quarter = max(1, slots // 2), max(1, slots // 4)
-    faults = {"section": "faults", "arguments": [TESTS / "faults"], "as_root": True, "needs": (*PROGRAMS, "prepare kubernetes")}
+    faults = {
+        "section": "faults",
+        "arguments": [TESTS / "faults"],
+        "as_root": True,
+        "needs": (*PROGRAMS, "prepare kubernetes", "prepare oidc"),
+    }
     process = {"section": "process", "arguments": [TESTS / "process"]}
-    servers = ("prepare seaweedfs", "prepare kubernetes")
+    servers = ("prepare seaweedfs", "prepare kubernetes", "prepare oidc")
     not_alone, late = ("-m", "not alone and not consul"), process_files(USE_PROGRAMS)
     early = (*not_alone, *(f"--ignore={file}" for file in late))
     official = ["python3", TESTS / "clients/official/run.py", os.environ["TROUPE"], f"--jobs={quarter}"]
@@ -185,7 +190,7 @@ def release_jobs(slots, seed):
     go_tests = (*PROGRAMS, "prepare official")
     with_consul = [file for file in marked_files("consul") if file.parent.name != "lifecycle"]
     image_tools = (*AGENT_AND_PYTHON, "prepare kubernetes", "install buildah")
-    integrations = (*AGENT_AND_PYTHON, "prepare integrations", "prepare vitess")
+    integrations = (*AGENT_AND_PYTHON, "prepare integrations", "prepare vitess", "prepare keycloak")
     return [
         *(part(f"upgrade-{old}", "upgrade", old, timeout=600, needs=(*AGENT_AND_PYTHON, f"build {old}")) for old in RELEASES),
         *previous_jobs(slots),

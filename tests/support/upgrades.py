@@ -28,6 +28,11 @@ LEVEL_10_REQUESTS = {
     "/v1/kv-apply?prefix=level10/": {"Watch": {"Services": [{"Name": "web"}], "For": "1h"}},
     "/v1/kv-apply/accept?prefix=level10/": None,
 }
+OIDC_CONFIG = {"OIDCDiscoveryURL": "https://id.example.com", "OIDCClientID": "a", "AllowedRedirectURIs": ["https://example.com/"]}
+LEVEL_10_ACL_REQUESTS = {
+    "/v1/acl/policy": {"Name": "level10", "Rules": 'key "${name}" { policy = "read" }'},
+    "/v1/acl/auth-method": {"Name": "level10", "Type": "oidc", "MaxTokenTTL": "1h", "Config": OIDC_CONFIG},
+}
 HISTORY_TABLES = {"kv_tracked", "kv_history"}
 
 
@@ -108,6 +113,11 @@ def level_9_snapshot(agents):
 
 
 def check_level_10_is_refused(agent, snapshot):
+    response = ask(agent, "POST", "/v1/connect/ca/csr", ROOT)
+    assert "troupe operator upgrade finalize" in response.text, response.text
+    if ask(agent, "GET", "/v1/acl/policies", ROOT).status == 200:
+        for path, body in LEVEL_10_ACL_REQUESTS.items():
+            refusal(agent, path, "upgrade_not_finalized", body)
     for path, body in {**LEVEL_10_REQUESTS, "/v1/snapshot": snapshot}.items():
         assert "troupe operator upgrade finalize" in refusal(agent, path, "upgrade_not_finalized", body)
 

@@ -18,9 +18,9 @@ namespace troupe::actors {
 namespace {
 
 const std::set<std::string> for_all = {
-    "AclLogin",     "AclReplicationQuery", "AclRightsQuery",   "AclTokenGet",
-    "CaRootsQuery", "DatacenterMapsQuery", "DatacentersQuery", "EnrollRequest",
-    "Propose",      "RaftStatusQuery"};
+    "AclAuthMethodsQuery", "AclLogin",     "AclReplicationQuery", "AclRightsQuery",
+    "AclTokenGet",         "CaRootsQuery", "DatacenterMapsQuery", "DatacentersQuery",
+    "EnrollRequest",       "Propose",      "RaftStatusQuery"};
 
 // Things are there, and have names: else nothing is asked of a permission.
 class some_facts final : public access_control {

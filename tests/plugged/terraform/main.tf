@@ -109,6 +109,33 @@ resource "consul_acl_binding_rule" "jobs" {
   bind_name   = "$${value.job}"
 }
 
+resource "consul_acl_auth_method" "people" {
+  name          = "people"
+  type          = "oidc"
+  max_token_ttl = "${var.step * 5}m0s"
+  config_json = jsonencode({
+    OIDCDiscoveryURL    = "https://id.example.com"
+    OIDCClientID        = "troupe"
+    OIDCClientSecret    = "secret-${var.step}"
+    AllowedRedirectURIs = ["http://localhost:8550/oidc/callback"]
+    ListClaimMappings   = { groups = "groups" }
+  })
+}
+
+resource "consul_acl_policy" "template" {
+  name  = "template"
+  rules = "key_prefix \"teams/$${name}/\" { policy = \"write\" }"
+}
+
+resource "consul_acl_binding_rule" "people" {
+  auth_method = consul_acl_auth_method.people.name
+  bind_type   = "templated-policy"
+  bind_name   = consul_acl_policy.template.name
+  bind_vars {
+    name = "$${list.groups}"
+  }
+}
+
 # KV store, catalog and prepared queries
 
 resource "consul_keys" "flags" {

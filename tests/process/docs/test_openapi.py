@@ -21,9 +21,11 @@ from acl_matrix.observe import CASES
 from acl_matrix.outcome import send
 from acl_matrix.routes import HOLDERS, JUDGED_TOKENS, derived_case, operations_without
 from acl_matrix.write_cases import INTENTION, LEAVE, created
-from support import peering
+from support import oidc, peering
+from support.access import made
 from support.agent import BINARY, wait_for
 from support.route_table import RouteTable
+from support.teams import bind_groups, server_with_template
 
 FOLDER = pathlib.Path(__file__).resolve().parents[3] / "deploy/reference"
 sys.path.insert(0, str(FOLDER))
@@ -197,9 +199,24 @@ def external_check_problems(agents, succeeded):
     return response_problems(OPERATIONS[f"GET {path}"], *send(agent, Case(f"GET {path}"), "anonymous", path, None))
 
 
-def test_real_requests_and_responses_match_the_description(agents):
+def oidc_problems(agents, provider, succeeded):
+    server = server_with_template(agents)
+    made(server, "auth-method", **oidc.method_for(provider))
+    bind_groups(server, "sso")
+    begin, problems = {"AuthMethod": "sso", "RedirectURI": oidc.CLI_CALLBACK, "ClientNonce": "a"}, []
+    for step, body in (("auth-url", begin), ("callback", oidc.authorized(server, "alice"))):
+        case, sent = Case(f"POST /v1/acl/oidc/{step}"), json.dumps(body).encode()
+        response, text = send(server, case, "anonymous", case.target, sent)
+        assert response.status == 200, text
+        succeeded.add(case.name)
+        problems += response_problems(OPERATIONS[case.name], response, text) + request_problems(OPERATIONS[case.name], case.target, sent)
+    return problems
+
+
+def test_real_requests_and_responses_match_the_description(agents, providers):
     succeeded = set()
     problems = peering_problems(agents, succeeded) + external_check_problems(agents, succeeded)
+    problems += oidc_problems(agents, providers(), succeeded)
     with contextlib.ExitStack() as stack:
         server = stack.enter_context(contextlib.closing(Agent(BINARY, "s1")))
         server.wait_for_leader()

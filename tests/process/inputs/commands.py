@@ -99,7 +99,7 @@ COMMANDS = {
     "status": texts, "completion": texts, "services list": texts,
     "manual": None,  # needs no agent: see test_status_manual.py
     "config copy": texts, "config delete": texts, "config list": texts, "config read": texts, "config write": file_of(bodies.config_entry),
-    "connect ca get-config": texts, "connect ca set-config": file_of(bodies.authority),
+    "connect ca csr": texts, "connect ca get-config": texts, "connect ca set-config": file_of(bodies.authority),
     "connect expose": texts,
     # They start Envoy, change the firewall or dial what a flag names: see test_connect_envoy.py and test_troubleshoot.py.
     "connect envoy": None, "connect redirect-traffic": None, "troubleshoot proxy": None, "troubleshoot upstreams": None,

@@ -184,6 +184,7 @@ ROUTES = {
     "/v1/discovery-chain/": route(name, POST=lambda f: f.each_of({
         "OverrideMeshGateway": lambda: {"Mode": f.word(b"local")}, "OverrideProtocol": lambda: f.word(b"grpc"), "OverrideConnectTimeout": f.duration})),
     "/v1/connect/ca/configuration": route(PUT=bodies.authority),
+    "/v1/connect/ca/csr": route(POST=lambda f: {"PrivateKeyType": f.word(b"ec"), "CommonName": f.text(b"mesh")}),
 
     "/v1/snapshot": route(PUT=value),
     "/v1/session/create": route(PUT=bodies.session),
@@ -214,6 +215,10 @@ ROUTES = {
     "/v1/acl/binding-rule/": route(name, PUT=bodies.acl_binding_rule),
     "/v1/acl/login": route(POST=lambda f: {"AuthMethod": f.word(b"m"), "BearerToken": f.text(b"a.b.c", b"eyJhbGciOiJSUzI1NiJ9.e30.YQ"),
                                            "Meta": f.pairs()}),
+    "/v1/acl/oidc/auth-url": route(POST=lambda f: {"AuthMethod": f.word(b"m"), "RedirectURI": f.text(b"http://a/"), "ClientNonce": f.word(),
+                                                   "Meta": f.pairs()}),
+    "/v1/acl/oidc/callback": route(POST=lambda f: {"AuthMethod": f.word(b"m"), "State": f.text(b"a.b"), "Code": f.word(),
+                                                   "ClientNonce": f.word()}),
     "/v1/acl/templated-policy/preview/": route(lambda f: f.text(b"builtin/service"), POST=lambda f: {"Name": f.word()}),
     "/v1/internal/acl/authorize": route(POST=lambda f: f.several(lambda: {
         "Resource": f.word(b"key", b"operator"), "Segment": f.word(), "Access": f.word(b"read", b"write")})),
