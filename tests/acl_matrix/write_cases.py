@@ -158,7 +158,8 @@ REGISTRATIONS = [
 ACL = [
     Case("PUT /v1/acl/bootstrap"),
     Case("POST /v1/acl/login", {"AuthMethod": "method-jwt", "BearerToken": "$jwt"}),
-    *(Case(f"POST /v1/acl/oidc/{step}", {"AuthMethod": "method-jwt"}, in_consul=False) for step in ("auth-url", "callback")),
+    Case("POST /v1/acl/oidc/auth-url", {"AuthMethod": "method-jwt", "RedirectURI": "http://localhost/"}, in_consul=False),
+    Case("POST /v1/acl/oidc/callback", {"AuthMethod": "method-jwt"}, in_consul=False),
     Case("POST /v1/acl/logout"),
     *acl_cases("policy", {"Name": "p$unique"}, created("PUT", "/v1/acl/policy", {}, name="p")),
     *acl_cases("role", {"Name": "r$unique"}, created("PUT", "/v1/acl/role", {}, name="r")),
