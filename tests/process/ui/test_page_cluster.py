@@ -130,11 +130,12 @@ def test_actions_go_to_the_selected_datacenter(agents, open_tab):
     tab.click("Members")
     tab.shows("Use the UI of an agent in dc2.")
     tab.click("Servers")
-    heir, victim = [name for name, role in healthy_voters(remote[0]).items() if role == "voter"]
+    voters = wait_for(lambda: len(now := healthy_voters(remote[0])) == 3 and now, seconds=60, what="three voters")
+    heir, victim = [name for name, role in voters.items() if role == "voter"]
     tab.click("Transfer leadership", within=heir)
     tab.click("Transfer")
     tab.row(heir, "\tleader\t")  # the role, not the button
-    assert healthy_voters(local, "?dc=dc2")[heir] == "leader"
+    assert wait_for(lambda: healthy_voters(local, "?dc=dc2").get(heir), what="the heir's health") == "leader"
     remote[int(victim[-1]) - 1].kill()
     tab.until(lambda: any(victim in row and "failed" in row for row in tab.rows()), "gossip to detect the failure", seconds=90)
     assert tab.row(victim, "failed").split("\t")[5:8] == ["-"] * 3  # no lag, last contact or stable time
