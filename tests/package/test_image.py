@@ -21,7 +21,7 @@ from support.kubernetes import PROGRAMS
 
 DEPLOY = pathlib.Path(__file__).resolve().parents[2] / "deploy"
 MANUAL = (DEPLOY / "docs/install.md").read_text()
-SIZE_MAX = 88_000_000  # 13 MB of it are function names for crash reports, and 11 MB libcurl and its libraries
+SIZE_MAX = 92_000_000  # 13 MB of it are function names for crash reports, 11 MB libcurl and its libraries, and 4 MB age
 SERVER = ["agent", "-server", "-bootstrap-expect=1"]
 FROM_DOCKERFILE = os.environ.get("DOCKERFILE") == "1"
 
