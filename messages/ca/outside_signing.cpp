@@ -116,7 +116,7 @@ bool may_sign_intermediates(const std::vector<certificate_ptr>& chain) {
   return true;
 }
 
-// Leaves carry the chain to the outside root, so whoever trusts that verifies them, also across
+// Leaves carry the chain to the outside root, so a peer that trusts it verifies them, also across
 // renewals. The former CA cross-signs that root in place of the mesh's certificate, and the link
 // stays for agents that are off meanwhile.
 result<void> link_by_own_chain(const CaRoot& active, const std::vector<certificate_ptr>& chain,

@@ -6,7 +6,7 @@ from support.sites import site, wan_address
 
 TEAM = """
 key_prefix "teams/${name}/" { policy = "write" }
-key_prefix "teams/${name}/sealed/" { policy = "deny" }
+key_prefix "teams/${name}/private/" { policy = "deny" }
 service_prefix "${name}-" { policy = "write" intentions = "write" }
 """
 

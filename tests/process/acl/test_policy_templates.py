@@ -33,7 +33,7 @@ def test_a_token_or_role_gets_its_teams_names_at_any_agent(agents, server):
     client = agents("-node=c1", f"-retry-join=127.0.0.1:{server.ports['serf_lan']}", server=False)
     made(server, "role", Name="payers", TemplatedPolicies=[link("pay")])
     for token in (made(server, "token", TemplatedPolicies=[link("pay")]), made(server, "token", Roles=[{"Name": "payers"}])):
-        keys = ("teams/pay/a", "teams/pay/sealed/a", "teams/payroll/a", "teams/${name}/a")
+        keys = ("teams/pay/a", "teams/pay/private/a", "teams/payroll/a", "teams/${name}/a")
         assert [may_write(client, token, each) for each in keys] == [True, False, False, False]
         register = [ask(client, "PUT", "/v1/agent/service/register", token["SecretID"], {"Name": each}) for each in ("pay-a", "payroll-a")]
         assert [each.status for each in register] == [200, 403]
@@ -140,7 +140,7 @@ def test_a_secondary_decides_alike_and_honors_the_scopes(agents, replicates_toke
     secondary = secondary_of(agents, primary, replicates_tokens)
     token = made(primary, "token", TemplatedPolicies=[link("pay"), link("shop", Datacenters=["dc1"])])
     wait_for(lambda: may_write(secondary, token, "teams/pay/a"), 30)
-    assert not may_write(secondary, token, "teams/pay/sealed/a") and not may_write(secondary, token, "teams/shop/a")
+    assert not may_write(secondary, token, "teams/pay/private/a") and not may_write(secondary, token, "teams/shop/a")
     assert may_write(primary, token, "teams/shop/a")
     wait_for(lambda: ask(secondary, "GET", "/v1/acl/policy/name/team", ROOT).status == 200, 30)
     local = made(secondary, "token", Local=True, TemplatedPolicies=[link("far")])
@@ -161,7 +161,7 @@ def test_an_export_to_consul_has_the_expansion_and_never_widens(agents, server, 
     assert "one policy for each value" in export().stdout and not exported.exists()
     assert export("-accept-loss").returncode == 0
     other = agents(f"-bootstrap-snapshot={exported}", config=DENY)
-    keys = ("teams/pay/a", "teams/pay/sealed/a", "teams/shop/a", "teams/${name}/a")
+    keys = ("teams/pay/a", "teams/pay/private/a", "teams/shop/a", "teams/${name}/a")
     assert [may_write(ready(other), token, each) for each in keys] == [True, False, False, False]
     assert "${name}" not in json.dumps(ask(other, "GET", f"/v1/acl/token/{token['AccessorID']}?expanded", ROOT).json())
 
