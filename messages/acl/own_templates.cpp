@@ -15,8 +15,6 @@ namespace troupe::messages::acl {
 
 namespace {
 
-constexpr std::string_view name_variable = "${name}";
-
 std::string with_each_replaced(std::string text, std::string_view from, std::string_view to) {
   for (auto at = text.find(from); at != std::string::npos; at = text.find(from, at + to.size()))
     text.replace(at, from.size(), to);

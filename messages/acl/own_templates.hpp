@@ -13,6 +13,8 @@
 
 namespace troupe::messages::acl {
 
+inline constexpr std::string_view name_variable = "${name}";
+
 inline bool is_built_in_template_name(std::string_view name) {
   return name.starts_with("builtin/");
 }

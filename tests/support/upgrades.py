@@ -114,10 +114,13 @@ def level_9_snapshot(agents):
 
 def check_level_10_is_refused(agent, snapshot):
     response = ask(agent, "POST", "/v1/connect/ca/csr", ROOT)
-    assert "troupe operator upgrade finalize" in response.text, response.text
+    assert response.status == 409 and "troupe operator upgrade finalize" in response.text, response.text
     if ask(agent, "GET", "/v1/acl/policies", ROOT).status == 200:
         for path, body in LEVEL_10_ACL_REQUESTS.items():
             refusal(agent, path, "upgrade_not_finalized", body)
+        link = {"TemplatedPolicies": [{"TemplateName": "level10", "TemplateVariables": {"Name": "a"}}]}
+        for path, body in {"/v1/acl/token": link, "/v1/acl/role": {"Name": "level10", **link}}.items():
+            assert ask(agent, "PUT", path, ROOT, body).status != 200, path
     for path, body in {**LEVEL_10_REQUESTS, "/v1/snapshot": snapshot}.items():
         assert "troupe operator upgrade finalize" in refusal(agent, path, "upgrade_not_finalized", body)
 

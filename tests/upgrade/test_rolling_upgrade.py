@@ -138,14 +138,22 @@ def test_kv_apply_gives_one_state_on_servers_of_both_versions(cluster, leader):
 
 
 @pytest.mark.parametrize("release", ["0.13.0"])
-def test_quotas_are_refused_under_an_old_leader_and_the_rollback_stays_possible(agents, cluster):
+def test_level_10_is_refused_by_old_servers_to_a_new_client(agents, cluster):
+    cluster.upgrade("c1")
+    write(cluster.client, "/v1/kv/a", "1")
+    check_level_10_is_refused(cluster.client, level_10_snapshot(agents))
+
+
+@pytest.mark.parametrize("release", ["0.13.0"])
+def test_level_10_is_refused_under_an_old_leader_and_the_rollback_stays_possible(agents, cluster):
     snapshot = level_10_snapshot(agents)
     *early, last = upgrade_order(cluster, "last")
     for name in [*early, "c1"]:
         cluster.upgrade(name)
     assert cluster.leader() == last
     write(cluster.client, "/v1/kv/a", "1")
-    check_level_10_is_refused(cluster.client, snapshot)
+    for agent in (cluster.client, cluster.servers[early[0]]):
+        check_level_10_is_refused(agent, snapshot)
     for name in early:
         cluster.roll_back(name)
     eventually(lambda: check_servers_agree(cluster), "the same state on all servers")

@@ -294,7 +294,7 @@ m::result<void> link_porter::check_standing(const connection& from, const m::Lin
                                             const m::SeenState& seen, caf::message& content) const {
   if (request.for_raft_peer())
     return check_raft_sender(from, seen, content);
-  const auto* type = find_request_type(std::string_view(request.kind()));
+  const auto* type = find_request_type(std::string_view(find_kind(request.kind())->name));
   if (type == nullptr || needs_.options.server == nullptr)
     return {};
   auto& message = m::mutable_protobuf_in(content);

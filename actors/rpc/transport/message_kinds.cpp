@@ -9,7 +9,14 @@
 #include "actors/rpc/patience.hpp"
 #include "actors/rpc/request_type.hpp"
 #include "actors/runtime/signatures.hpp"
+#include "messages/acl/own_templates.hpp"
+#include "messages/acl/team_features.hpp"
+#include "messages/cluster/latest_feature_level.hpp"
 #include "messages/cluster/link.pb.h"
+#include "messages/command.pb.h"
+#include "messages/proposal.pb.h"
+#include "storage/ca/tables.hpp"
+#include "storage/log_command.hpp"
 
 namespace troupe::actors::link {
 
@@ -173,6 +180,31 @@ const kind_map& all_kinds() {
   return kinds;
 }
 
+constexpr unsigned first_named_level = 10;
+
+std::string name_at_level(const message_kind& kind, unsigned level) {
+  return kind.name + "AtLevel" + std::to_string(level);
+}
+
+unsigned needed_level(const m::Command& command) {
+  // Only the leader's validation marks these two. An older one takes a template for a plain policy.
+  if (command.acl().policy_set().policy().rules().find(m::acl::name_variable) != std::string::npos)
+    return m::policy_template_feature_level;
+  if (command.acl().auth_method_set().method().type() == "oidc")
+    return m::oidc_feature_level;
+  return storage::needed_vocabulary(command);
+}
+
+unsigned needed_level(const message_kind& kind, const void* message) {
+  static const auto* const write = find_kind(typeid(m::Propose));
+  static const auto* const ca_change = find_kind(typeid(m::CaConfigure));
+  if (&kind == write)
+    return needed_level(static_cast<const m::Propose&>(kind.as_message(message)).command());
+  const bool is_csr =
+      &kind == ca_change && static_cast<const m::CaConfigure&>(kind.as_message(message)).has_csr();
+  return is_csr ? storage::pending_ca_key_feature_level : 0;
+}
+
 }  // namespace
 
 const message_kind* find_kind(const std::type_info& type) {
@@ -182,13 +214,22 @@ const message_kind* find_kind(const std::type_info& type) {
 
 const message_kind* find_kind(const std::string& name) {
   static const auto by_name = [] {
-    std::unordered_map<std::string_view, const message_kind*> kinds;
+    std::unordered_map<std::string, const message_kind*> kinds;
     for (const auto& [type, kind] : all_kinds())
       kinds.emplace(kind.name, &kind);
+    for (const auto* kind : {find_kind(typeid(m::Propose)), find_kind(typeid(m::CaConfigure))}) {
+      for (auto level = first_named_level; level <= m::latest_feature_level; ++level)
+        kinds.emplace(name_at_level(*kind, level), kind);
+    }
     return kinds;
   }();
   const auto found = by_name.find(name);
   return found == by_name.end() ? nullptr : found->second;
+}
+
+std::string feature_level_name(const message_kind& kind, const void* message) {
+  const auto level = needed_level(kind, message);
+  return level < first_named_level ? std::string() : name_at_level(kind, level);
 }
 
 m::OtherNode identity_of(const m::LinkGreeting& greeting, const std::vector<std::string>& names,

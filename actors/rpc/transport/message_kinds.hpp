@@ -60,4 +60,8 @@ struct message_kind {
 const message_kind* find_kind(const std::type_info& type);
 const message_kind* find_kind(const std::string& name);
 
+// A write from feature level 10 on is sent under a name of its level. An older server refuses that,
+// whereas it would log new fields of a command that it knows. Empty: the kind's name applies.
+std::string feature_level_name(const message_kind& kind, const void* message);
+
 }  // namespace troupe::actors::link

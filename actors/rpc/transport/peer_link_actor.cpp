@@ -172,19 +172,22 @@ void peer_link::pump() {
   while (auto next = window_.next()) {
     auto& held = *next->second;
     ++counted_.requests;
-    pack(next->first.value, held.to, *held.kind, held.content);
+    const auto name = feature_level_name(*held.kind, held.content.get(0));
+    held.names_feature_level = !name.empty();
+    pack(next->first.value, held.to, *held.kind, name.empty() ? held.kind->name : name,
+         held.content);
   }
   while (auto next = one_way_.next()) {
     ++counted_.one_way;
     const auto ticket = one_way_tickets | ++last_one_way_;
     unconfirmed_.emplace(ticket, next->second);
-    pack(ticket, next->first.to, *next->first.kind, next->first.content);
+    pack(ticket, next->first.to, *next->first.kind, next->first.kind->name, next->first.content);
   }
 }
 
 // Leaves with what the rest of this thread's turn brings.
 void peer_link::pack(std::uint64_t ticket, role to, const message_kind& kind,
-                     caf::message& content) {
+                     const std::string& name, caf::message& content) {
   auto bytes = kind.as_message(content.get(0)).SerializeAsString();
   content = {};
   if (parcel_bytes_ > 0 && parcel_bytes_ + bytes.size() > messages::limits::link_parcel_bytes_max)
@@ -192,7 +195,7 @@ void peer_link::pack(std::uint64_t ticket, role to, const message_kind& kind,
   parcel_bytes_ += bytes.size();
   auto& request = *parcel_.add_requests();
   request.set_ticket(ticket);
-  request.set_kind(kind.name);
+  request.set_kind(name);
   request.set_content(std::move(bytes));
   request.set_for_raft_peer(to == role::raft_peer);
   dispatch_later();
@@ -281,8 +284,11 @@ void peer_link::on_answer(const m::LinkAnswer& answer) {
 }
 
 void peer_link::respond(held_request& held, const m::LinkAnswer& answer) {
-  if (answer.has_failure())
-    return held.promise.deliver(to_caf(decode_failure(answer.failure())));
+  if (answer.has_failure()) {
+    const auto why = decode_failure(answer.failure());
+    const bool is_older = held.names_feature_level && why.code == messages::errc::unknown_request;
+    return held.promise.deliver(to_caf(is_older ? messages::needs_finalized_upgrade() : why));
+  }
   caf::message content;
   if (!completes(fault_area::rpc, held.kind->name,
                  [&] { content = held.kind->answer_from_bytes(answer.content()); }))

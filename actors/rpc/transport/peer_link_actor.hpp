@@ -127,6 +127,7 @@ class peer_link : public relay_actor<caf::actor>, public server_connection {
     std::uint64_t query;  // what a CancelQuery would name; 0: none
     caf::response_promise promise;
     bool outlasts_stall = false;
+    bool names_feature_level = false;
   };
   struct held_message {
     role to;
@@ -163,7 +164,8 @@ class peer_link : public relay_actor<caf::actor>, public server_connection {
   std::optional<held_request> finish(request_ticket ticket);
 
   void pump();
-  void pack(std::uint64_t ticket, role to, const message_kind& kind, caf::message& content);
+  void pack(std::uint64_t ticket, role to, const message_kind& kind, const std::string& name,
+            caf::message& content);
   void dispatch_later();
   void dispatch();
   void lose(const std::string& why, messages::error_reason reason = {});

@@ -121,8 +121,6 @@ result<m::CaConfigure> connect_ca_csr::parse(api_request& http) {
   auto request = write_request<m::CaConfigure>(http);
   if (!request)
     return request;
-  // An older server ignores `csr`, and must not take the rest for an empty configuration.
-  request->mutable_wanted()->set_provider("a signing request, which needs troupe 0.14.0");
   auto& options = *request->mutable_csr();
   if (auto read = http.body.empty() ? result<void>() : decode_body(http, options, {}); !read)
     return read.error();

@@ -73,6 +73,8 @@ void read_ca_configuration(exchange& with, const m::CaConfigurationQuery& /*requ
 }
 
 void configure_ca(exchange& with, const m::CaConfigure& request, m::CaConfigured& /*out*/) {
+  if (request.has_csr())
+    return with.fail(unsupported("a signing request for the CA"));
   const auto& wanted = request.wanted();
   // The request no longer has another provider's settings.
   if (!wanted.provider().empty() && wanted.provider() != "consul")
