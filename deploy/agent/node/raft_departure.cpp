@@ -40,7 +40,20 @@ bool poll_until(caf::actor_system& system, std::chrono::nanoseconds timeout,
   return true;
 }
 
+// A server that is leaving too stops responding shortly before its removal is known here.
 messages::result<void> raft_departure::check_leave() const {
+  messages::result<void> checked;
+  poll_until(*system_, messages::limits::leave_quorum_timeout, [&] {
+    const bool is_first = static_cast<bool>(checked);
+    checked = check_quorum_after_leave();
+    if (is_first && !checked)
+      actors::log::info("agent: waiting for a quorum of the remaining voters before leaving");
+    return static_cast<bool>(checked);
+  });
+  return checked;
+}
+
+messages::result<void> raft_departure::check_quorum_after_leave() const {
   const auto own = status_of(id_);
   if (!own)
     return messages::failure{messages::errc::unavailable, "cannot leave: Raft does not respond"};

@@ -35,6 +35,7 @@ class raft_departure {
  private:
   using statuses = std::map<std::string, messages::RaftStatus>;
 
+  messages::result<void> check_quorum_after_leave() const;
   std::optional<messages::RaftStatus> status_of(const std::string& id) const;
   // Those that respond.
   statuses other_voters(const messages::RaftStatus& own) const;

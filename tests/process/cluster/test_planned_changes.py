@@ -77,6 +77,21 @@ def test_concurrent_leaves_keep_the_quorum(agents):
     assert dc.client.put("/v1/kv/k").text == "true"
 
 
+def test_a_leave_waits_for_the_removal_of_a_server_that_is_already_gone(agents):
+    """As it is for a moment in concurrent leaves."""
+    dc = datacenter(agents, KEEP_DEAD)
+    leader, gone = dc.servers.pop(dc.leader()), dc.follower()
+    removal = f"/v1/operator/raft/peer?id={peers(leader)[gone]['ID']}"
+    dc.servers.pop(gone).kill()
+    with concurrent.futures.ThreadPoolExecutor() as pool:
+        left = pool.submit(run, leader, "leave")
+        wait_for(lambda: "waiting for a quorum" in leader.log_text(), what="the wait")
+        assert leader.request("DELETE", removal).status == 200
+        assert left.result() == (0, "Graceful leave complete\n")
+    assert leader.process.wait(10) == 0
+    assert list(peers(dc.client)) == list(dc.servers)
+
+
 def test_a_removal_that_loses_the_quorum_must_be_forced(agents):
     dc = datacenter(agents, KEEP_DEAD)
     leader = dc.servers.pop(dc.leader())
