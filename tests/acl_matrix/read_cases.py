@@ -38,6 +38,7 @@ CATALOG = [
     *gets("coordinate/datacenters coordinate/nodes internal/ui/services internal/ui/nodes"),
     *gets("internal/ui/catalog-overview", compare_names=False),
     *gets("health/service/web?dc=* catalog/service/web?dc=* catalog/services?dc=* query/query-web/execute?dc=*", in_consul=False),
+    *gets("health/patterns/web", in_consul=False),
     *gets("health/services health/services?limit=100 operator/external-checks status/problems", in_consul=False),
     *gets("timeline?node=ext timeline?kind=leader internal/ui/nodes?summary", in_consul=False),
 ]

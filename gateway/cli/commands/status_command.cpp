@@ -2,6 +2,7 @@
 #include <algorithm>
 #include <array>
 #include <chrono>
+#include <set>
 
 #include <fmt/chrono.h>
 #include <fmt/format.h>
@@ -13,6 +14,7 @@
 #include "gateway/cli/output_format.hpp"
 #include "messages/catalog/timeline.hpp"
 #include "messages/json/json_codec.hpp"
+#include "messages/problems/failure_patterns.pb.h"
 #include "messages/problems/problems.pb.h"
 
 namespace troupe::gateway::cli {
@@ -24,6 +26,7 @@ using messages::in_one_line;
 constexpr int unknown_exit = 3;
 constexpr int detailed_by_default = 3;
 constexpr int listed_by_default = 10;
+constexpr std::size_t explained_services_max = 5;  // each costs a read of all its instances
 
 int exit_code_of(const std::string& status) {
   constexpr std::array<std::string_view, unknown_exit> known{"ok", "warning", "critical"};
@@ -59,32 +62,71 @@ std::string next_step_text(const messages::Problem& problem) {
   return text;
 }
 
+std::string labelled_line(std::string_view label, const std::string& text) {
+  return text.empty() ? "" : fmt::format("{:<12} {}\n", label, in_one_line(text));
+}
+
 std::string problem_text(const messages::Problem& problem, bool with_datacenter, bool is_detailed) {
-  const auto line = [](std::string_view label, const std::string& text) {
-    return text.empty() ? "" : fmt::format("{:<12} {}\n", label, in_one_line(text));
-  };
-  auto head = line(problem.severity(), (with_datacenter ? problem.datacenter() + ": " : "") +
-                                           problem.title() + ". " + problem.impact());
+  auto head =
+      labelled_line(problem.severity(), (with_datacenter ? problem.datacenter() + ": " : "") +
+                                            problem.title() + ". " + problem.impact());
   if (!is_detailed)
     return head;
   const std::time_t since = std::chrono::nanoseconds(problem.since()) / std::chrono::seconds(1);
-  return head + line("  cause", problem.detail()) +
-         line("  since", fmt::format("{:%FT%TZ}", fmt::gmtime(since))) +
-         line("  next", problem.runbook().empty() ? next_step_text(problem) : problem.runbook());
+  return head + labelled_line("  cause", problem.detail()) +
+         labelled_line("  since", fmt::format("{:%FT%TZ}", fmt::gmtime(since))) +
+         labelled_line("  next",
+                       problem.runbook().empty() ? next_step_text(problem) : problem.runbook());
 }
 
-void show(const messages::ProblemList& list, bool shows_all, const terminal& with) {
+// Each service's patterns, at its first problem.
+class pattern_reader {
+ public:
+  explicit pattern_reader(const api_client& client) : client_(client.quiet()) {}
+
+  std::string text_for(const messages::Problem& problem) {
+    if (has_failed_ || problem.services().empty() || problem.severity() == "maintenance" ||
+        read_.size() >= explained_services_max)
+      return {};
+    const auto& service = problem.services(0).name();
+    if (!read_.emplace(problem.datacenter(), service).second)
+      return {};
+    // The first value of a parameter counts, so this overrides -datacenter='*'.
+    const auto response = client_.expect<messages::FailurePatterns>(
+        "GET", "/v1/health/patterns/" + escape(service, false),
+        {{"dc", problem.datacenter()}, {"stale", ""}});
+    // As from an older agent, or in an outage. The list is complete without them, and must not
+    // wait.
+    has_failed_ = !response;
+    if (has_failed_)
+      return {};
+    std::string text;
+    for (const auto& pattern : response->value.patterns())
+      text += labelled_line("  pattern", service + ": " + pattern.text());
+    return text;
+  }
+
+ private:
+  api_client client_;
+  std::set<std::pair<std::string, std::string>> read_;
+  bool has_failed_ = false;
+};
+
+void show(const messages::ProblemList& list, bool shows_all, command_context& ctx) {
+  pattern_reader patterns(ctx.client);
   auto text = summary_of(list) + (list.problems().empty() ? "" : "\n");
   const auto shown =
       shows_all ? list.problems_size() : std::min(list.problems_size(), listed_by_default);
-  for (int i = 0; i < shown; ++i)
+  for (int i = 0; i < shown; ++i) {
     text += problem_text(list.problems(i), list.sources_size() > 1,
                          shows_all || i < detailed_by_default);
+    text += patterns.text_for(list.problems(i));
+  }
   if (const auto more = list.problems_size() - shown + list.omitted(); more > 0)
     text += fmt::format("and {} more\n", more);
   if (!shows_all && list.problems_size() > detailed_by_default)
     text += "Use -detailed for the whole list.\n";
-  with.out(text);
+  ctx.out(text);
 }
 
 int status(command_context& ctx) {

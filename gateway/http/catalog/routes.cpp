@@ -6,6 +6,7 @@
 #include "gateway/http/catalog/coordinate.hpp"
 #include "gateway/http/catalog/health.hpp"
 #include "gateway/http/catalog/overview.hpp"
+#include "gateway/http/catalog/serve_failure_patterns.hpp"
 #include "gateway/http/catalog/timeline.hpp"
 #include "gateway/http/gateway.hpp"
 #include "gateway/http/operation.hpp"
@@ -109,6 +110,9 @@ constexpr operation catalog_operations[] = {
      {.summary = "List a service's ingress gateways with their checks",
       .acl = "service:read on the service; filtered by node:read and service:read",
       .query = "@blocking @cached @instances passing", .response = "CheckServiceNode[]"}},
+    {section::health, "GET /v1/health/patterns/{service}", serve_failure_patterns,
+     {.summary = "Say what a service's failing instances have in common",
+      .acl = "filtered by node:read, service:read and key:read", .query = "@read", .response = "FailurePatterns"}},
     {section::catalog, "GET /v1/imported-services", serve<imported_services>,
      {.summary = "List the services that cluster peers export to this cluster", .acl = "mesh:read",
       .query = "@blocking filter", .response = "ImportedService[]"}},
