@@ -12,6 +12,7 @@ import {here} from "./core/route.js";
  */
 
 const editor_styles = ["editor/editor.css"];
+const kv_styles = [...editor_styles, "kv/kv.css"];
 
 /** @type {Record<string, Entry>} */
 export const views = {
@@ -19,19 +20,20 @@ export const views = {
   search: {of: "now", load: () => import("./catalog/search.js")},
   manual: {of: "now", load: () => import("./shell/manual.js")},
   services: {name: "Services", letter: "s", load: () => import("./catalog/services.js")},
-  service: {of: "services", load: () => import("./catalog/service.js")},
+  service: {of: "services", styles: ["catalog/service.css"], load: () => import("./catalog/service.js")},
   topology: {name: "Topology", letter: "t", styles: ["graph/graph.css"], load: () => import("./topology/view.js")},
   routing: {of: "topology", styles: ["graph/graph.css"], load: () => import("./routing/view.js")},
+  timeline: {name: "Timeline", letter: "l", styles: ["timeline/timeline.css"], load: () => import("./timeline/view.js")},
 
   nodes: {name: "Nodes", letter: "o", load: () => import("./catalog/nodes.js")},
   node: {of: "nodes", load: () => import("./catalog/node.js")},
   keys: {
     name: "Key/Value",
     letter: "k",
-    styles: editor_styles,
+    styles: kv_styles,
     load: () => (/[^/]$/.test(here.name) ? import("./kv/key.js") : import("./kv/folder.js")),
   },
-  history: {of: "keys", styles: editor_styles, load: () => import("./kv/history.js")},
+  history: {of: "keys", styles: kv_styles, load: () => import("./kv/history.js")},
 
   intentions: {name: "Intentions", letter: "i", styles: editor_styles, load: () => import("./intentions/view.js")},
   config: {name: "Config", letter: "c", styles: editor_styles, load: () => import("./config/view.js")},
