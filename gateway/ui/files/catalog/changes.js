@@ -1,57 +1,10 @@
-// Entries of the timeline as sentences.
-import {h, link, note, quiet, user_text} from "../core/dom.js";
+// The latest changes as a compact table. Its styles are in timeline/changes.css.
+import {h, note} from "../core/dom.js";
 import {place} from "../core/route.js";
+import {recent_count} from "../core/timeline.js";
 import {at} from "../core/times.js";
-
-/** @type {Record<string, string>} */
-const kv_events = {
-  write: "written",
-  apply: "applied",
-  rollback: "rolled back",
-  expiry: "expired",
-  session: "deleted when a session ended",
-  replication: "replicated",
-  tracked: "now tracked",
-  untracked: "no longer tracked",
-  purged: "history purged",
-  accepted: "changes accepted",
-  reverted: "replicated again",
-};
-
-/** @param {any} entry */
-function subject_of({Kind: kind, Node: node, ServiceName: service, Name: name}) {
-  if (kind === "kv") return name ? [name.endsWith("/") ? "Folder " : "Key ", user_text(name)] : "KV store";
-  if (kind === "leader") return "Leader";
-  if (kind === "peering") return ["Peering with ", user_text(name)];
-  if (kind === "check") return [user_text(service || node), ": ", user_text(name)];
-  if (kind === "tag") return ["Tag ", user_text(name), " of ", user_text(service), " on ", user_text(node)];
-  if (kind === "member") return ["Node ", user_text(node)];
-  if (kind === "server") return ["Server ", user_text(node)];
-  if (kind === "session") return ["Session ", name && [user_text(name), " "], "on ", user_text(node)];
-  if (kind === "maintenance") return ["Maintenance of ", service && [user_text(service), " on "], user_text(node)];
-  return [`${kind} `, user_text(name || node)];
-}
-
-/** @param {any} entry */
-function place_of({Kind: kind, Node: node, ServiceName: service, Name: name}) {
-  if (kind === "kv") return place("history", name);
-  if (kind === "peering") return place("datacenters");
-  if (service) return place("service", service);
-  return kind === "leader" || kind === "server" ? place("servers") : place("node", node);
-}
-
-/** @param {any} entry */
-function change_of({Kind: kind, Was: was, Now: now, Text: text}) {
-  const word = (kind === "kv" && kv_events[now]) || now;
-  const [state, detail] = [h("strong", {}, user_text(word)), (text || "").trim().split("\n", 1)[0]];
-  if (kind === "leader" && was === now)
-    return [
-      state,
-      " re-elected after a period without a leader ",
-      quiet(user_text(detail.replace(/^elected in /, ""))),
-    ];
-  return [was && [user_text(was), " → "], state, " ", quiet(user_text(detail))];
-}
+import {change_of, grouped} from "../timeline/groups.js";
+import {cells_of, range_query} from "../timeline/rows.js";
 
 const without_entries = {
   loading: "Loading…",
@@ -60,17 +13,30 @@ const without_entries = {
   complete: "No changes have been recorded.",
 };
 
-/** @param {import("../core/timeline.js").Timeline} timeline @param {number} count @param {string[]} [kinds] */
-export function change_list(timeline, count, kinds) {
-  const entries = timeline.entries.filter(entry => !kinds || kinds.includes(entry.Kind)).slice(0, count);
-  if (entries.length === 0) return note(`${without_entries[timeline.state]} ${timeline.error}`.trim());
-  /** @param {any} entry */
-  const item = entry =>
-    h(
-      "li",
-      {},
-      h("time", {datetime: entry.Time}, at(entry.Time)),
-      h("span", {}, link(place_of(entry), subject_of(entry)), " ", change_of(entry)),
-    );
-  return h("ol", {class: "events"}, entries.map(item));
+/** The time leads to the same row of the timeline, expanded. @param {import("../timeline/groups.js").Group} group */
+function row_of(group) {
+  const {key, changes, main} = group;
+  const href = place("timeline", "", {...range_query(changes[changes.length - 1].ms, changes[0].ms + 1), open: key});
+  const time = h("time", {datetime: main[0].Time}, at(main[0].Time));
+  return h("tr", {}, h("td", {class: "time"}, h("a", {href, title: "Show the raw output"}, time)), cells_of(group));
+}
+
+/**
+ * @param {import("../core/timeline.js").Timeline} timeline @param {number} count Of rows. @param {string[]} [kinds]
+ * @returns {HTMLElement}
+ */
+export function change_list({entries, state, error}, count, kinds) {
+  const groups = grouped(entries.filter(entry => !kinds || kinds.includes(entry.Kind)).map(change_of));
+  const failure = `${without_entries.failed} ${error}`;
+  if (groups.length === 0 && state === "failed") return note(failure);
+  if (groups.length === 0 && entries.length === recent_count)
+    return note(`None are among the latest ${recent_count} changes.`);
+  if (groups.length === 0) return note(without_entries[state]);
+  return h(
+    "div",
+    {class: "events"},
+    h("table", {"aria-label": "Changes"}, groups.slice(0, count).map(row_of)),
+    state === "failed" && note(failure),
+    state === "filtered" && note("ACLs may hide some changes."),
+  );
 }

@@ -1,7 +1,8 @@
 // The datacenter's recent changes, which say since when things are as they are.
 import {watch} from "./live.js";
 
-const remembered = 1000;
+export const recent_count = 1000;
+export const recent_path = `timeline?limit=${recent_count}`;
 
 export class Timeline {
   /** @param {() => void} changed */
@@ -32,7 +33,7 @@ export class Timeline {
       this.entries = (body || []).reverse();
       changed();
     };
-    this.close = watch(`timeline?limit=${remembered}`, take, {on_error});
+    this.close = watch(recent_path, take, {on_error});
   }
 
   /** @param {string} key @returns {string} Empty if it was longer ago than the timeline remembers. */

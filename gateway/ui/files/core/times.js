@@ -44,3 +44,9 @@ export function at(time) {
   const year = now.getFullYear() === when.getFullYear() ? "" : ` ${when.getFullYear()}`;
   return `${when.getDate()} ${months[when.getMonth()]}${year} ${clock}`;
 }
+
+/** Like at(), with seconds. @param {number} ms Since 1970. */
+export function exactly_at(ms) {
+  const when = new Date(ms);
+  return `${at(when.toISOString())}:${two_digits(when.getSeconds())}`;
+}
