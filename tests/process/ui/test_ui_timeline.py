@@ -138,7 +138,8 @@ def test_a_deployment_is_one_row_with_its_raw_output(tab):
     tab.check_appearance("timeline-expanded")
 
     tab.open("#/now")
-    tab.wait("(e => e && (e.click(), true))(document.querySelector('.events .time a'))")
+    row = "[...document.querySelectorAll('.events tr')].find(e => e.textContent.includes('48 changes'))"
+    tab.wait(f"(e => e && (e.click(), true))({row}?.querySelector('.time a'))")
     tab.row("shop on shop-21", "critical →", "passing")
 
 
