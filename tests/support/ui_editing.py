@@ -30,12 +30,13 @@ class EditingTab(Tab):
         assert response.status == 200, response.text
         return response.json()
 
-    def race(self, path: str, body: Any) -> None:
-        """Another writer comes between the page's last read and its next write."""
+    def race(self, path: str, body: Any, skip: int = 0) -> None:
+        """Another writer comes just before the page's next PUT, or after `skip` of them."""
         request = {"method": "PUT", "body": json.dumps(body), "headers": {"X-Consul-Token": ROOT}}
         self.run(f"""{{const real = fetch;
+            let skip = {skip};
             window.fetch = async (url, options) => {{
-                if (options.method !== 'PUT') return real(url, options);
+                if (options.method !== 'PUT' || skip-- > 0) return real(url, options);
                 window.fetch = real;
                 await real('/v1/{path}', {json.dumps(request)});
                 return real(url, options);

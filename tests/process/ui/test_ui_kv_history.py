@@ -1,12 +1,12 @@
 """KV history in the web UI: changes, diffs, deleted keys, rollback, permissions and the timeline."""
 
-import base64
 import urllib.parse
 
 import pytest
 
 from support.ui import HOSTILE, control
 from support.ui_editing import ROOT, tab_with_acls
+from support.ui_keys import apply, diff_lines, stored, track
 
 HOSTILE_KEY = "<img src=x onerror=alert(1)>&prefix=#?"
 
@@ -16,27 +16,6 @@ def tab():
     with tab_with_acls() as opened:
         yield opened
         assert opened.errors() == []
-
-
-def track(tab, prefix):
-    assert tab.api(f"kv-history/tracked?prefix={prefix}", method="PUT")
-
-
-def apply(tab, prefix, values, message=""):
-    """Returns the change's index."""
-    entries = [{"Key": prefix + key, "Value": base64.b64encode(value.encode()).decode()} for key, value in values.items()]
-    return tab.api(f"kv-apply?prefix={prefix}", {"Entries": entries, "Message": message})["Index"]
-
-
-def stored(tab, prefix):
-    return {
-        each["Key"].removeprefix(prefix): base64.b64decode(each["Value"] or "").decode() for each in tab.api(f"kv/{prefix}?recurse") or []
-    }
-
-
-def diff_lines(tab):
-    tab.wait("document.querySelector('dialog[open] details')")
-    return tab.run("[...document.querySelectorAll('dialog ins, dialog del')].map(e => (e.tagName === 'INS' ? '+' : '-') + e.textContent)")
 
 
 def activate(tab, label):
@@ -254,7 +233,10 @@ def test_servers_without_history(tab, status):
     # Live queries run in a worker, so its port stands in for the older servers.
     tab.run(f"""import(new URL('core/port.js', document.querySelector('script[src$="app.js"]').src)).then(({{port}}) => {{
         const real = port.postMessage;
-        window.restore_port = () => port.postMessage = real;
+        const real_fetch = fetch;
+        window.restore_port = () => [port.postMessage, window.fetch] = [real, real_fetch];
+        window.fetch = async (url, options) => url.includes('/kv-history/')
+            ? new Response('', {{status: {status}, headers: {{'X-Consul-Index': '1'}}}}) : real_fetch(url, options);
         const response = {status} === 404 ? {{text: 'null', left: 0, meta: {{}}}} : {{failed: 'Not supported', status: {status}}};
         port.postMessage = message => message.url?.includes('/kv-history/')
             ? queueMicrotask(() => port.onmessage({{data: {{id: message.watch, ...response}}}}))
@@ -265,7 +247,7 @@ def test_servers_without_history(tab, status):
         tab.shows("The history could not be loaded")
         tab.click("Open folder")
         tab.click("a")
-        tab.shows("Modified at index")
+        tab.shows("Modified at index", "The history is not available.")
         assert tab.run("document.getElementById('trouble').hidden")
     finally:
         tab.run("restore_port()")

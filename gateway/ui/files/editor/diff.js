@@ -7,7 +7,7 @@ const signs = {added: "+", removed: "−", same: ""};
 const elements = /** @type {const} */ ({added: "ins", removed: "del", same: "span"});
 
 /** Control characters and those that reorder text could hide a change. @param {string} line */
-function visible(line) {
+export function visible(line) {
   const text = line
     .replace(/\n$/, "")
     .replace(/(?!\t)[\p{Cc}\p{Bidi_Control}\u200b\u2028\u2029\ufeff]/gu, character => {

@@ -26,6 +26,7 @@ import {diff} from "./diff.js";
  * @property {(stored: any) => string | null} text_of The same of a stored object. Null: the edited part is missing.
  * @property {(stored: any) => Child} [check] Throws if the controls are not valid. May return a warning.
  * @property {(is_removal: boolean) => Promise<Child> | false} [impact] What the change would break.
+ * @property {() => Promise<Child>} [ask] Fields at the end of the dialog that confirms a save or deletion.
  * @property {(stored: any) => Promise<boolean>} write False if the check-and-set failed.
  * @property {(stored: any) => Promise<boolean>} remove Likewise.
  * @property {(before: any, after: any) => void} [saved] `after` is undefined if it could not be read.
@@ -171,9 +172,13 @@ export class Draft {
       notify(`Deleted the ${noun}`);
       if (!this.frame.closed) removed(current);
     };
-    const impact = await this.spec.impact?.(true);
+    const [impact, fields] = await Promise.all([this.spec.impact?.(true), this.spec.ask?.()]);
     if (this.frame.closed) return;
-    await dialog(`Delete this ${noun}?`, [impact, h("p", {}, warning)], {action: "Delete", danger: true, submit});
+    await dialog(`Delete this ${noun}?`, [impact, h("p", {}, warning), fields], {
+      action: "Delete",
+      danger: true,
+      submit,
+    });
   }
 
   /** @param {any} stored */
@@ -287,7 +292,7 @@ export class Draft {
         if (!this.frame.closed) held.pop()?.();
       }
     };
-    const impact = await this.spec.impact?.(false);
+    const [impact, fields] = await Promise.all([this.spec.impact?.(false), this.spec.ask?.()]);
     if (this.frame.closed) return;
     await dialog(
       before === null ? `Create this ${noun}?` : "Save these changes?",
@@ -295,6 +300,7 @@ export class Draft {
         impact,
         warning && h("p", {class: "callout warning-note"}, warning),
         diff(before ?? "", after, this.spec.marker),
+        fields,
       ],
       {action: before === null ? "Create" : "Save changes", wide: true, submit},
     );

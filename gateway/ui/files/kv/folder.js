@@ -1,17 +1,23 @@
 // A folder of the KV store, and the search for paths below it.
 import {action, require_permission} from "../core/actions.js";
-import {get, key_path, message_of, write} from "../core/api.js";
-import {confirm, notify, prompt} from "../core/dialogs.js";
-import {h, link, plural, user_text} from "../core/dom.js";
+import {key_path, read} from "../core/api.js";
+import {prompt} from "../core/dialogs.js";
+import {h, link, quiet, tag, user_text} from "../core/dom.js";
 import {List} from "../core/list.js";
-import {decoded, fits_in_path, key_field, key_of} from "../core/names.js";
-import {datacenter, here, place, take_create_request} from "../core/route.js";
-import {keep_for_undo, undo_bar} from "./undo.js";
+import {decoded, fits_in_path} from "../core/names.js";
+import {place, take_create_request} from "../core/route.js";
+import {at} from "../core/times.js";
+import {author_of, LatestChange, time_of} from "./change.js";
+import {delete_folder, delete_matching} from "./deletion.js";
+import {Summaries} from "./summaries.js";
+import {export_button, import_folder} from "./transfer.js";
+import {undo_bar} from "./undo.js";
+
+/** @typedef {{key: string, label: string, is_tracked?: boolean, summary?: import("./summaries.js").Summary | "failed"}} Row */
 
 const shown_max = 5000;
 const searched_max = 50000;
-const undone_max = 500; // keys whose values are kept for undoing
-const transaction_max = 128; // the API's limit
+const poll_ms = 2000;
 
 /** The links to the folders that contain a key or folder. @param {string} name @param {string} [view] */
 export function path_links(name, view = "keys") {
@@ -23,67 +29,32 @@ export function path_links(name, view = "keys") {
   return h("p", {class: "path"}, link(place(view), "All keys"), " / ", links);
 }
 
-/** @param {number} count @param {import("../core/dom.js").Child} which */
-function confirm_deletion(count, which) {
-  const text = [
-    `Delete ${plural(count, "key")} `,
-    which,
-    ` in ${datacenter()}?`,
-    count > undone_max && " This cannot be undone.",
+/** @param {number} bytes */
+const size_text = bytes => (bytes < 1024 ? `${bytes} B` : `${(bytes / 1024).toFixed(bytes < 10240 ? 1 : 0)} KiB`);
+
+/** @param {Row} row */
+function value_cell({key, summary, is_tracked}) {
+  if (key.endsWith("/")) return [quiet("Folder"), is_tracked && tag("tracked")];
+  if (!summary) return quiet("…");
+  if (summary === "failed") return quiet("Could not be loaded");
+  const {index, text, size, is_cut, is_locked, expires_at} = summary;
+  if (!index) return quiet("Deleted, or not readable");
+  return [
+    text === null ? quiet("Binary") : size === 0 ? quiet("Empty") : h("code", {}, user_text(text)),
+    (text === null || is_cut) && tag(size_text(size)),
+    is_locked && tag("locked"),
+    expires_at && tag(`expires ${at(expires_at)}`),
   ];
-  return confirm("Delete keys", text, {action: `Delete ${plural(count, "key")}`, danger: true});
 }
 
-/** @param {string} name */
-async function delete_folder(name) {
-  const {dc} = here;
-  const path = `kv/${key_path(name)}`;
-  const count_keys = async () => ((await get(`${path}?keys`, {dc})) || []).length;
-  const count = await count_keys();
-  if (dc !== here.dc || !(await confirm_deletion(count, name ? ["under ", user_text(name)] : "(the whole store)")))
-    return;
-  /** @type {any[] | null} */
-  const entries = count <= undone_max ? (await get(`${path}?recurse`, {dc})) || [] : null;
-  if ((entries?.length ?? (await count_keys())) > count)
-    throw new Error("Keys were added meanwhile. Nothing was deleted.");
-  await write("DELETE", `${path}?recurse`, undefined, {dc});
-  keep_for_undo(entries && entries.map(entry => ({name: key_of(entry), entry})), dc);
-  notify(`Deleted ${plural(entries?.length ?? count, "key")}`);
-}
-
-/** @param {string[]} names @param {string} text What they were found by. */
-async function delete_matching(names, text) {
-  const {dc} = here;
-  if (!(await confirm_deletion(names.length, ["matching “", user_text(text), "”"]))) return;
-  /** @type {import("./undo.js").Change[]} */
-  const changes = [];
-  for (const name of names.length <= undone_max ? names : []) {
-    const [entry] = (await get(`kv/${key_path(name)}`, {dc})) || [];
-    if (entry) changes.push({name, entry});
-  }
-  let deleted = 0;
-  try {
-    while (deleted < names.length) {
-      const batch = names.slice(deleted, deleted + transaction_max);
-      await write(
-        "PUT",
-        "txn",
-        batch.map(name => ({KV: {Verb: "delete", ...key_field(name)}})),
-        {dc},
-      );
-      deleted += batch.length;
-    }
-  } catch (error) {
-    throw new Error(`Deleted ${deleted} of ${plural(names.length, "key")}. ${message_of(error)}`);
-  } finally {
-    const gone = new Set(names.slice(0, deleted));
-    if (deleted)
-      keep_for_undo(
-        changes.filter(each => gone.has(each.name)),
-        dc,
-      );
-  }
-  notify(`Deleted ${plural(deleted, "key")}`);
+/** @param {Row} row */
+function change_cell({summary}) {
+  const change = typeof summary === "object" ? summary.change : undefined;
+  if (!change) return change === null && quiet("Not in the history");
+  return [
+    h("span", {}, time_of(change), " ", author_of(change, 8)),
+    change.Message && user_text(change.Message, {class: "quiet", title: change.Message}),
+  ];
 }
 
 /**
@@ -100,13 +71,44 @@ export function open(here, frame) {
   let is_searching = false;
   let wanted = "";
   const heading = h("h2", {}, "Key/Value");
-  /** @type {List<{key: string, label: string}>} */
+  const latest = new LatestChange(name, frame);
+  /** @type {List<Row>} */
   const list = new List({
     label: "Keys",
-    kind: "plain",
+    kind: "keys",
     place: row => place("keys", row.key),
-    draw: row => h("span", {class: "what"}, link(list.place(row), user_text(row.label))),
+    complete: row =>
+      row.key.endsWith("/")
+        ? {...row, is_tracked: summaries.tracked.includes(row.key)}
+        : {...row, summary: summaries.of(row.key)},
+    draw: row => [
+      h("span", {class: "name"}, link(list.place(row), user_text(row.label))),
+      h("span", {class: "value"}, value_cell(row)),
+      h("span", {class: "change"}, change_cell(row)),
+    ],
   });
+  const columns = h(
+    "div",
+    {class: "columns", "aria-hidden": "true", hidden: true},
+    ["Name", "Value", "Last change"].map(text => h("span", {}, text)),
+  );
+  const table = h("div", {class: "key-table"}, columns, list.whole);
+  /** @type {Summaries} */
+  const summaries = new Summaries(frame, name, {
+    visible: () => [...list.drawn.keys()].filter(key => !key.endsWith("/")),
+    changed: () => list.render(),
+  });
+  let seen_index = -1;
+
+  // A live query of names reports no change of a value, and one of values would download the subtree.
+  async function refresh() {
+    const {index} = await read(`kv/${key_path(name)}?keys&separator=/&limit=1`);
+    if (index === seen_index && !summaries.has_failed) return;
+    const is_loaded = await latest.load();
+    await summaries.refresh(latest.is_tracked);
+    show();
+    if (is_loaded) seen_index = index;
+  }
   const matching = () => descendants?.filter(each => each.toLowerCase().includes(wanted.toLowerCase()));
   const needs = {resource: "key", segment: name};
   const delete_all = action(name ? "Delete folder" : "Delete all keys", () => delete_folder(name), {
@@ -121,6 +123,8 @@ export function open(here, frame) {
     const names = wanted ? matching() : children?.filter(each => each !== name);
     delete_all.hidden = Boolean(wanted) || !children?.length;
     delete_found.hidden = !wanted || !names?.length;
+    columns.hidden = !names?.length;
+    table.classList.toggle("tracked", latest.is_tracked || (Boolean(wanted) && summaries.tracked.length > 0));
     if (!names) return frame.errors.length || list.show([], "Loading…");
     const is_cut = wanted ? descendants?.length === searched_max : children?.length === shown_max;
     const cut = wanted ? ` among the first ${searched_max} keys` : " shown; search to find the others";
@@ -130,6 +134,12 @@ export function open(here, frame) {
       names.map(key => ({key, label: wanted ? key : key.slice(name.length)})),
       wanted ? "No key matches." : none,
     );
+  }
+
+  /** @param {{status: number}} error */
+  function on_error(error) {
+    if (error.status === 403) [children, descendants, columns.hidden] = [null, null, true];
+    list.fail(error);
   }
 
   /** @param {string} text */
@@ -142,9 +152,7 @@ export function open(here, frame) {
         descendants = (body || []).map(decoded);
         show();
       };
-      frame.watch(`kv/${key_path(name)}?keys&url-encoded&limit=${searched_max}`, take, {
-        on_error: error => list.fail(error),
-      });
+      frame.watch(`kv/${key_path(name)}?keys&url-encoded&limit=${searched_max}`, take, {on_error});
     }
     show();
   }
@@ -168,21 +176,22 @@ export function open(here, frame) {
     children = (body || []).map(decoded);
     show();
   };
-  frame.watch(`kv/${key_path(name)}?keys&url-encoded&separator=/&limit=${shown_max}`, take, {
-    on_error: error => list.fail(error),
-  });
+  frame.watch(`kv/${key_path(name)}?keys&url-encoded&separator=/&limit=${shown_max}`, take, {on_error});
+  frame.poll(refresh, poll_ms);
   const head = h(
     "div",
     {class: "head"},
     heading,
     h("a", {class: "button", href: place("history", name)}, "History"),
     h("a", {class: "button", href: place("history", name, {show: "deleted"})}, "Deleted keys"),
+    export_button(name, frame),
+    action("Import", () => import_folder(name, frame)),
     delete_all,
     delete_found,
     action("Create key", create, {class: "primary"}),
   );
   return {
-    element: h("section", {}, head, path_links(name), undo_bar(), list.whole),
+    element: h("section", {}, head, path_links(name), latest.element, undo_bar(), table),
     list,
     filter,
     search: "Search paths",

@@ -1,30 +1,17 @@
 // The history of a key or folder: its changes, or with ?show=deleted its deleted keys.
 import {action, require_permission} from "../core/actions.js";
-import {ApiError, part, read, write} from "../core/api.js";
-import {confirm, dialog, notify, notify_error, prompt} from "../core/dialogs.js";
-import {button, h, link, note, plural, quiet, redraw, table, tabs, tag, user_text} from "../core/dom.js";
+import {ApiError, part, write} from "../core/api.js";
+import {confirm, notify, prompt} from "../core/dialogs.js";
+import {h, link, note, plural, quiet, redraw, table, tabs, tag, user_text} from "../core/dom.js";
 import {watch} from "../core/live.js";
 import {key_of} from "../core/names.js";
 import {place} from "../core/route.js";
-import {at} from "../core/times.js";
-import {facts} from "../editor/page.js";
+import {author_of, diff_button, kind_of, time_of} from "./change.js";
 import {path_links} from "./folder.js";
-import {difference_list, is_folder, roll_back, scope_of} from "./rollback.js";
+import {is_folder, roll_back, scope_of} from "./rollback.js";
 
-/**
- * @typedef {object} Change
- * @property {number} Index
- * @property {string} Time
- * @property {string} Kind
- * @property {string} AccessorID
- * @property {string} Description
- * @property {string} Message
- * @property {number} [RollbackTo]
- * @property {number} [UndoOf]
- * @property {{Key: string, KeyBytes?: string, Action: string}[] | null} Keys The first of KeyCount.
- * @property {number} KeyCount
- */
-/** @typedef {{Prefix: string, KeptFrom: number, Changes: Change[] | null}} History */
+/** @typedef {import("./change.js").Change} Change */
+/** @typedef {import("./change.js").History} History */
 
 const changes_per_page = 50;
 const searched_max = 1000; // the API's largest page
@@ -33,20 +20,6 @@ const deleted_max = 200;
 
 /** @param {string} name */
 const folder_of = name => name.slice(0, name.lastIndexOf("/") + 1);
-
-/** @param {Change} change */
-const time_of = ({Time}) => h("time", {datetime: Time, title: Time}, at(Time));
-
-/** @param {Change} change */
-const kind_of = ({Kind, RollbackTo, UndoOf}) =>
-  Kind + (RollbackTo ? ` to ${RollbackTo}` : "") + (UndoOf ? ` of ${UndoOf}` : "");
-
-/**
- * Descriptions are not unique, so the accessor ID is always shown.
- * @param {Change} change @param {number} [id_length]
- */
-const author_of = ({AccessorID, Description}, id_length) =>
-  AccessorID && [user_text(Description), " ", h("code", {class: "quiet"}, AccessorID.slice(0, id_length))];
 
 /**
  * The keys whose latest change is a deletion, grouped by the subfolders of `folder`.
@@ -224,7 +197,7 @@ class HistoryPage {
         "div",
         {class: "buttons"},
         // The state just before a snapshot restore is unknown.
-        change.Kind !== "restore" && button("Diff", () => this.show_diff(change).catch(notify_error)),
+        change.Kind !== "restore" && diff_button(this.name, change, this.frame),
         change.Kind !== "restore" &&
           this.rollback_button(`Undo ${change.Index}`, this.name, () =>
             roll_back(this.name, change.Index, this.frame, true),
@@ -276,25 +249,6 @@ class HistoryPage {
       table(["Key", "Index", "Time", "Author", "Actions"], rows, none),
       limits.length > 0 && note(limits.join(" ")),
     ];
-  }
-
-  /** @param {Change} change */
-  async show_diff(change) {
-    const path = `kv-history/diff?${scope_of(this.name)}&from=${change.Index - 1}&to=${change.Index}`;
-    const {body, filtered} = await read(path, {dc: this.dc});
-    if (this.frame.closed || document.querySelector("dialog[open]")) return;
-    if (!body) throw new Error("This agent does not support KV history.");
-    const content = [
-      facts([
-        ["Time", time_of(change)],
-        ["Kind", kind_of(change)],
-        ["Author", author_of(change)],
-        ["Message", change.Message && user_text(change.Message)],
-      ]),
-      filtered && h("p", {class: "callout warning-note"}, "ACLs may hide some keys of this change."),
-      body.length > 0 ? difference_list(body) : note("No differences are visible."),
-    ];
-    await dialog(`Change ${change.Index}`, content, {wide: true});
   }
 }
 

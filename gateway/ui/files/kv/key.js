@@ -1,4 +1,4 @@
-// One key: its value and flags in the editor, its lock, and undo.
+// One key: its value and flags in the editor, its latest change, its lock, and undo.
 import {action} from "../core/actions.js";
 import {get, key_path, part} from "../core/api.js";
 import {confirm, notify, notify_error} from "../core/dialogs.js";
@@ -9,8 +9,11 @@ import {select_field, text_field} from "../editor/controls.js";
 import {Draft} from "../editor/draft.js";
 import {Editor, language_names} from "../editor/editor.js";
 import {heading} from "../editor/page.js";
-import {as_hex, as_text, from_base64, guess_language, to_base64, to_bytes} from "./value.js";
-import {delete_key, put_key, release_lock, restore_key} from "./writes.js";
+import {find_problem} from "../editor/syntax.js";
+import {LatestChange} from "./change.js";
+import {message_field} from "./plan.js";
+import {as_hex, as_text, from_base64, to_base64, to_bytes} from "./value.js";
+import {apply_key, delete_key, put_key, release_lock, restore_key} from "./writes.js";
 
 /** @typedef {import("./writes.js").Entry} Entry */
 /** @typedef {import("../editor/syntax.js").Language} Language */
@@ -32,6 +35,16 @@ function parse_flags(text) {
   return BigInt(text);
 }
 
+/** By the key's extension, or else by its content. @param {string} key @param {Uint8Array} bytes @returns {Language} */
+function guess_language(key, bytes) {
+  const text = as_text(bytes);
+  if (text === null) return "hex";
+  if (/\.json$/i.test(key)) return "json";
+  if (/\.ya?ml$/i.test(key)) return "yaml";
+  if (/\.hcl$/i.test(key)) return "hcl";
+  return /^\s*[[{]/.test(text) && !find_problem("json", text) ? "json" : "text";
+}
+
 /** For the diff. @param {string | number | bigint} flags @param {string} value */
 const with_flags = (flags, value) => `Flags: ${String(flags) || 0}\nValue:\n${value}`;
 
@@ -45,6 +58,10 @@ class KeyPage {
   lock = h("div", {});
   undo = h("div", {});
   delete_slot = h("span", {});
+  /** It outlasts a save that fails. */
+  message = h("input", {autocomplete: "off", autofocus: true});
+  /** @type {{index: number, done: Promise<unknown>} | null} The version whose latest change is shown. */
+  looked_up = null;
   /** @type {string | undefined} */
   session;
   /** @type {{base64: string | null, is_hex: boolean, text: string}} */
@@ -55,6 +72,7 @@ class KeyPage {
     this.key = key;
     this.dc = dc;
     this.needs = {resource: "key", segment: key};
+    this.latest = new LatestChange(key, frame);
     this.format.select.addEventListener("change", () => this.change_format());
     this.draft = new Draft(frame, {
       noun: "key",
@@ -69,8 +87,9 @@ class KeyPage {
       text: () => with_flags(this.flags.read().trim(), this.editor.text),
       text_of: entry => with_flags(entry.Flags, this.text_of(entry.Value)),
       check: entry => this.check(entry),
-      write: entry => put_key(key, entry, this.value(), dc),
-      remove: entry => delete_key(key, entry, dc),
+      ask: () => this.ask_for_message(),
+      write: entry => this.write(entry, this.value()),
+      remove: entry => this.write(entry, null),
       saved: (before, after) => {
         const is_mine = after && (after.Value ?? "") === to_base64(this.written);
         if (is_mine) this.offer_undo("Saved.", before, after);
@@ -97,6 +116,28 @@ class KeyPage {
   value() {
     this.written = to_bytes(this.editor.language, this.editor.text);
     return {bytes: this.written, flags: parse_flags(this.flags.read().trim())};
+  }
+
+  /** History does not record the writes of a locked key, and a rollback refuses it. */
+  get is_recorded() {
+    return this.latest.is_tracked && !this.session;
+  }
+
+  async ask_for_message() {
+    await this.looked_up?.done;
+    if (this.is_recorded) return message_field(this.message);
+    this.message.value = "";
+    return null;
+  }
+
+  /** @param {Entry | null} entry @param {{bytes: Uint8Array, flags: bigint} | null} value Null deletes the key. */
+  async write(entry, value) {
+    const {key, dc} = this;
+    const message = this.message.value.trim();
+    if (!message) return value ? put_key(key, entry, value, dc) : delete_key(key, /** @type {Entry} */ (entry), dc);
+    const is_done = await apply_key(key, entry, value, message, dc);
+    if (is_done) this.message.value = "";
+    return is_done;
   }
 
   /** @param {Entry | null} entry */
@@ -135,11 +176,9 @@ class KeyPage {
 
   /** @param {Entry | null} entry */
   show(entry) {
-    fill(
-      this.about,
-      entry && `Modified at index ${entry.ModifyIndex}.`,
-      entry?.ExpiresAt && ` Expires at ${at(entry.ExpiresAt)}; saving does not extend that.`,
-    );
+    const index = entry?.ModifyIndex ?? 0;
+    if (this.looked_up?.index !== index) this.looked_up = {index, done: this.latest.load(entry)};
+    fill(this.about, entry?.ExpiresAt && `Expires at ${at(entry.ExpiresAt)}; saving does not extend that.`);
     const warning = () => [
       user_text(this.key),
       " will be deleted",
@@ -190,8 +229,12 @@ class KeyPage {
     return confirm("Release this lock?", warning, {action: "Release", danger: true, submit});
   }
 
-  /** @param {string} what @param {Entry | null} before @param {Entry | null} after */
+  /**
+   * For a change that has no Undo in the history.
+   * @param {string} what @param {Entry | null} before @param {Entry | null} after
+   */
   offer_undo(what, before, after) {
+    if (this.is_recorded && !before?.Session) return fill(this.undo);
     const undo = async () => {
       if (this.draft.unsaved) throw new Error("Not undone: there are unsaved changes.");
       const is_done = await restore_key(this.key, before, after, this.dc);
@@ -207,11 +250,20 @@ class KeyPage {
 /** @param {import("../core/route.js").Route} here @param {import("../core/frame.js").Frame} frame
  *  @returns {import("../core/frame.js").View} */
 export function open(here, frame) {
-  const {undo, lock, draft} = new KeyPage(here.name, here.dc, frame);
+  const {latest, undo, lock, draft} = new KeyPage(here.name, here.dc, frame);
   const [crumbs, title] = heading(folders_of(here.name), user_text(here.name));
   const history_link = h("a", {class: "button", href: place("history", here.name)}, "History");
   return {
-    element: h("section", {}, crumbs, h("div", {class: "head"}, title, history_link), undo, lock, draft.element),
+    element: h(
+      "section",
+      {},
+      crumbs,
+      h("div", {class: "head"}, title, history_link),
+      latest.element,
+      undo,
+      lock,
+      draft.element,
+    ),
     unsaved: () => draft.unsaved,
   };
 }

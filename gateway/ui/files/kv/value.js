@@ -1,5 +1,4 @@
 // A key's value as text for the editor, and back. What is not text is shown as hexadecimal digits.
-import {find_problem} from "../editor/syntax.js";
 
 /** @typedef {import("../editor/syntax.js").Language} Language */
 
@@ -25,16 +24,6 @@ export function as_hex(bytes) {
 export function to_bytes(language, text) {
   if (language !== "hex") return new TextEncoder().encode(text);
   return Uint8Array.from(text.match(/[0-9a-f]{2}/gi) ?? [], pair => parseInt(pair, 16));
-}
-
-/** By the key's extension, or else by its content. @param {string} key @param {Uint8Array} bytes @returns {Language} */
-export function guess_language(key, bytes) {
-  const text = as_text(bytes);
-  if (text === null) return "hex";
-  if (/\.json$/i.test(key)) return "json";
-  if (/\.ya?ml$/i.test(key)) return "yaml";
-  if (/\.hcl$/i.test(key)) return "hcl";
-  return /^\s*[[{]/.test(text) && !find_problem("json", text) ? "json" : "text";
 }
 
 /** @param {Uint8Array} bytes */

@@ -1,5 +1,5 @@
 // Writes to one key that keep its flags, lock and expiry. Each returns false if the key has changed since it was read.
-import {ApiError, key_path, write} from "../core/api.js";
+import {ApiError, has_reason, key_path, part, write} from "../core/api.js";
 import {send} from "../core/http.js";
 import {url_of} from "../core/live.js";
 import {key_field} from "../core/names.js";
@@ -69,6 +69,34 @@ export async function put_key(key, entry, {bytes, flags, expires_at = entry?.Exp
   }
   const query = `cas=${entry?.ModifyIndex ?? 0}&flags=${flags}${await ttl_parameter(expires_at)}`;
   return write("PUT", `kv/${key_path(key)}?${query}`, bytes, {dc});
+}
+
+/**
+ * Only an apply records a message. It has no check-and-set, but its digest covers the ModifyIndex that the dry run saw.
+ * It refuses a locked key.
+ * @param {string} key
+ * @param {Entry | null} entry The version to replace.
+ * @param {{bytes: Uint8Array, flags: number | bigint} | null} value Null deletes the key.
+ * @param {string} Message
+ * @param {string} dc
+ */
+export async function apply_key(key, entry, value, Message, dc) {
+  const path = `kv-apply?key=${part(key)}`;
+  const wanted = value
+    ? {Value: to_base64(value.bytes), Flags: value.flags, ExpiresAt: entry?.ExpiresAt}
+    : {Delete: true};
+  const body = {Entries: [{...key_field(key), ...wanted}], Message};
+  const {Digest, Differences} = await write("PUT", `${path}&dry-run`, body, {dc, dry_run: true});
+  const [planned] = Differences ?? [];
+  if (!planned || (planned.ModifyIndex ?? 0) !== (entry?.ModifyIndex ?? 0)) return false;
+  if (value && !planned.After) return false; // it has just expired
+  try {
+    await write("PUT", path, {...body, Digest}, {dc});
+    return true;
+  } catch (error) {
+    if (has_reason(error, "concurrent_change")) return false;
+    throw error;
+  }
 }
 
 /** @param {string} key @param {Entry} entry @param {string} dc @returns {Promise<boolean>} */
