@@ -85,7 +85,7 @@ def test_only_visible_values_are_downloaded_and_only_once(tab):
     requests = tab.run("requests")
     reads = [json.loads(each["body"]) for each in requests if "get-or-empty" in each["body"]]
     assert len(reads) < 12 and sum(map(len, reads)) < 100
-    assert sum(each["bytes"] for each in requests) < 500_000
+    assert sum(each["bytes"] for each in requests) < 750_000  # the large value has 400,000 in Base64
 
 
 def test_values_that_cannot_be_loaded_say_so_and_recover(tab):

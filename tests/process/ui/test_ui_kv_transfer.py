@@ -75,7 +75,9 @@ def choose(tab, content):
 
 def paste(tab, values):
     tab.click("Import")
-    tab.fill("Or paste its text", json.dumps([{"key": key, "value": base64.b64encode(text.encode()).decode()} for key, text in values.items()]))
+    tab.fill(
+        "Or paste its text", json.dumps([{"key": key, "value": base64.b64encode(text.encode()).decode()} for key, text in values.items()])
+    )
 
 
 def preview(tab):

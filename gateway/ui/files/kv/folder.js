@@ -13,7 +13,8 @@ import {Summaries} from "./summaries.js";
 import {export_button, import_folder} from "./transfer.js";
 import {undo_bar} from "./undo.js";
 
-/** @typedef {{key: string, label: string, is_tracked?: boolean, summary?: import("./summaries.js").Summary | "failed"}} Row */
+/** @typedef {import("./summaries.js").Summary} Summary */
+/** @typedef {{key: string, label: string, is_tracked?: boolean, summary?: Summary | "failed"}} Row */
 
 const shown_max = 5000;
 const searched_max = 50000;

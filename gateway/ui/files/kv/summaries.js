@@ -1,4 +1,4 @@
-// The values and last changes of a folder's visible rows. Requests go one at a time, and only the start of a value is kept.
+// The values and last changes of a folder's visible rows, read one request at a time. Only a value's start is kept.
 import {ApiError, get, write} from "../core/api.js";
 import {cluster_status} from "../core/live.js";
 import {key_field, key_of} from "../core/names.js";
