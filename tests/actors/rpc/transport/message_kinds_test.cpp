@@ -32,8 +32,8 @@ TEST(message_kinds, a_request_of_level_10_has_a_name_that_older_servers_refuse) 
 }
 
 TEST(message_kinds, a_request_that_0_13_0_knows_keeps_its_name) {
-  for (const auto* command : {"acl { policy_set { policy { name: 'a' } } }", "ca_update {}",
-                              "kv { key: 'a' }", "kv_tracking {}"})
+  for (const auto* command :
+       {"acl { policy_set { policy { name: 'a' } } }", "ca_update {}", "kv {}", "kv_tracking {}"})
     EXPECT_EQ(name_on_link<messages::Propose>(std::string("command {") + command + "}"), "");
   EXPECT_EQ(name_on_link<messages::CaConfigure>("only_first: true"), "");
 }
