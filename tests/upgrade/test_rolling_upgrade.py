@@ -125,7 +125,8 @@ def test_nothing_is_lost_under_load(cluster, leader):
 @pytest.mark.parametrize("leader", ["first", "last"])
 @pytest.mark.parametrize("release", ["0.13.0"])
 def test_kv_apply_gives_one_state_on_servers_of_both_versions(cluster, leader):
-    for name in upgrade_order(cluster, leader)[:-1]:
+    *early, last = upgrade_order(cluster, leader)
+    for name in early:
         cluster.upgrade(name)
     write(cluster.client, "/v1/kv-history/tracked?prefix=troupe/")
     write(cluster.client, "/v1/kv/troupe/sync/n/.lock", "1")
@@ -133,7 +134,7 @@ def test_kv_apply_gives_one_state_on_servers_of_both_versions(cluster, leader):
     cluster.upgrade("c1")
     check_kv_apply_at_level_9(cluster.client)
     eventually(lambda: check_servers_agree(cluster), "the same state on all servers")
-    cluster.upgrade(upgrade_order(cluster, leader)[-1])
+    cluster.upgrade(last)
     check_state_hashes(cluster)
 
 
