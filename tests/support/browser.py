@@ -85,11 +85,10 @@ class page:
         self.ask("Emulation.setEmulatedMedia", features=[{"name": "prefers-color-scheme", "value": scheme}])
 
     def barriers(self):
-        """What axe-core finds that keeps people from using what is shown: serious and critical."""
+        """All violations that axe-core finds, of any impact."""
         if not self.run("'axe' in window"):
             self.run(f"{axe()};0")
         return self.run("""axe.run({resultTypes: ['violations']}).then(found => found.violations
-            .filter(each => ['serious', 'critical'].includes(each.impact))
             .map(each => [each.id, each.nodes[0].html, each.nodes[0].failureSummary]))""")
 
     def close(self):

@@ -14,7 +14,7 @@ from support.browser import page
 
 UI_FLAG = f"-ui-dir={os.path.abspath(os.environ['TROUPE_UI_DIR'])}" if os.environ.get("TROUPE_UI_DIR") else "-ui"
 HOSTILE = "<img src=x onerror=alert(1)> \"'&amp; \u202etxt.exe"
-KEY_CODES = {"Enter": 13, "Escape": 27, "Tab": 9, "Backspace": 8}
+KEY_CODES = {"Enter": 13, "Escape": 27, "Tab": 9, "Backspace": 8, "End": 35, "Home": 36, "ArrowRight": 39, "ArrowDown": 40}
 
 # An open dialog hides the rest of the page from the user, and so from these.
 SCOPE = "([...document.querySelectorAll('dialog[open]')].pop() || document)"
@@ -124,12 +124,12 @@ class Tab(page):
         self.run(f"{control('Log out')}?.click()")
         self.wait(f"{control('Log in')} && document.querySelector('main > *')")
 
-    def screenshot(self, file):
+    def screenshot(self, file, **options):
         pathlib.Path(file).parent.mkdir(parents=True, exist_ok=True)
-        pathlib.Path(file).write_bytes(base64.b64decode(self.ask("Page.captureScreenshot", format="png")["data"]))
+        pathlib.Path(file).write_bytes(base64.b64decode(self.ask("Page.captureScreenshot", format="png", **options)["data"]))
 
     def check_appearance(self, name):
-        """In light, in dark and at phone width: axe finds nothing serious, nothing overflows, and no script has failed."""
+        """In light, in dark and at phone width: axe finds nothing, nothing overflows, and no script has failed."""
         folder = os.environ.get("TROUPE_UI_SHOTS")
         for width, scheme, suffix in ((390, "dark", "phone"), *([(1280, "dark", "dark")] if folder else []), (1280, "light", "light")):
             self.show_as(width, scheme)

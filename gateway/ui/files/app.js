@@ -5,14 +5,15 @@ import {confirm} from "./core/dialogs.js";
 import {button, by_id, card, fill, h, link, note} from "./core/dom.js";
 import {Frame} from "./core/frame.js";
 import {cluster, follow_status} from "./core/live.js";
-import {datacenter, here, parse_route, place, set_query} from "./core/route.js";
+import {here, parse_route, place, set_query} from "./core/route.js";
 import {session} from "./core/session.js";
 import {Timeline} from "./core/timeline.js";
 import {update_times} from "./core/times.js";
 import {show_banners} from "./shell/banners.js";
 import {current_hash, initial_url} from "./shell/consul_urls.js";
 import {follow_datacenter} from "./shell/header.js";
-import {listen_for_shortcuts, show_shortcuts} from "./shell/shortcuts.js";
+import {show_navigation} from "./shell/navigation.js";
+import {listen_for_shortcuts} from "./shell/shortcuts.js";
 import {views} from "./views.js";
 
 const search = /** @type {HTMLInputElement} */ (by_id("search"));
@@ -25,6 +26,8 @@ let frame = null;
 let timeline;
 /** @type {string | null} The datacenter that the header and the timeline follow. */
 let followed = null;
+/** Whether the search field has text that no view has taken yet. The user can type before this script runs. */
+let is_search_pending = search.value !== "";
 
 // -- History --
 
@@ -43,8 +46,11 @@ let may_discard = false;
 // The URL has changed already. With unsaved text, go back to it first, so that cancelling leaves nothing changed.
 function on_hash_change() {
   const steps = entry_of_url() - entry;
-  if (may_discard || !view?.unsaved?.()) return open_view();
   if (steps === 0) return;
+  if (may_discard || !view?.unsaved?.()) {
+    is_search_pending = false;
+    return open_view();
+  }
   history.go(-steps);
   confirm("Discard unsaved changes?", "Your changes have not been saved.", {action: "Discard", danger: true}).then(
     yes => {
@@ -52,6 +58,11 @@ function on_hash_change() {
       if (yes) history.go(steps);
     },
   );
+}
+
+// Input can overtake the hashchange event. It is meant for the new view.
+function catch_up() {
+  if (!view?.unsaved?.()) on_hash_change();
 }
 
 function go_back() {
@@ -77,7 +88,7 @@ function load_style(name) {
 /** @param {Frame} own @returns {Promise<import("./core/frame.js").View | null>} Null if the user has moved on. */
 async function load_view(own) {
   if (!Object.hasOwn(views, here.view))
-    return {element: card("Page not found", note("There is no such view. ", link(place("now"), "Go to Now")))};
+    return {element: card("Page not found", note("There is no such view. ", link(place("now"), "Go to the overview")))};
   const {load, styles = []} = views[here.view];
   try {
     const [module] = await Promise.all([load(), ...styles.map(load_style)]);
@@ -108,13 +119,7 @@ function close_view() {
 }
 
 function follow_route() {
-  const tab = views[here.view]?.of || here.view;
-  for (const each of by_id("views").querySelectorAll("a")) {
-    each.href = place(each.dataset.view || "");
-    if (each.dataset.view === tab) each.setAttribute("aria-current", "page");
-    else each.removeAttribute("aria-current");
-  }
-  document.title = [here.name, views[tab]?.name, datacenter(), "troupe"].filter(Boolean).join(" - ");
+  show_navigation();
   if (followed === here.dc) return;
   followed = here.dc;
   follow_status();
@@ -131,9 +136,9 @@ async function open_view() {
   forget_permissions();
   follow_route();
   const main = by_id("view");
-  const had_focus = main.contains(document.activeElement);
+  if (main.contains(document.activeElement)) main.focus({preventScroll: true});
   fill(main); // no button of the previous view may act in the new datacenter
-  search.value = here.query.get("q") || "";
+  if (!is_search_pending) set_search(here.query.get("q") || "");
   const own = (frame = new Frame(timeline, {changed: () => show_banners(frame), reopen: open_view}));
   show_banners(own);
   const opened = await load_view(own);
@@ -141,32 +146,36 @@ async function open_view() {
   view = opened;
   search.placeholder = view.search || "Search everything";
   fill(main, view.element);
-  if (had_focus && !main.contains(document.activeElement)) main.focus({preventScroll: true});
   window.scrollTo(0, 0);
   if (view.list) view.list.restored = positions.get(entry) || null;
-  // The user may have typed while the view was loading.
-  if (search.value !== (here.query.get("q") || "")) on_search();
+  if (is_search_pending) on_search();
   else view.filter?.(search.value);
 }
 
-function on_search() {
+// -- Search --
+
+/** An assignment would move the caret and end a composition. @param {string} text */
+function set_search(text) {
+  if (search.value !== text) search.value = text;
+}
+
+/** @param {boolean} [is_submitted] With unsaved text, only Enter asks to leave: the dialog would take the next keys. */
+function on_search(is_submitted = false) {
+  const text = search.value;
+  catch_up();
+  set_search(text);
+  is_search_pending = !view;
   if (view?.filter) {
-    set_query({q: search.value});
-    view.filter(search.value);
-  } else if (view && search.value) {
-    location.hash = place("search", "", {q: search.value});
+    set_query({q: text});
+    view.filter(text);
+  } else if (view && text && (is_submitted || !view.unsaved?.())) {
+    location.hash = place("search", "", {q: text});
+    catch_up();
   }
 }
 
-fill(
-  by_id("views"),
-  Object.entries(views).map(([key, {name, letter}]) => {
-    const count = key === "now" && h("span", {id: "critical-count", class: "critical"});
-    return name && h("a", {href: `#/${key}`, "data-view": key, title: letter && `g ${letter}`}, name, count);
-  }),
-  button("Shortcuts", show_shortcuts, {class: "quiet", title: "?"}),
-);
-search.addEventListener("input", on_search);
+search.addEventListener("input", () => on_search());
+window.addEventListener("keydown", catch_up, {capture: true});
 listen_for_shortcuts({list: () => view?.list, go_back, on_search});
 window.addEventListener("hashchange", on_hash_change);
 window.addEventListener("beforeunload", event => view?.unsaved?.() && event.preventDefault());

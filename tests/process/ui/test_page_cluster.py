@@ -127,9 +127,10 @@ def test_actions_go_to_the_selected_datacenter(agents, open_tab):
     wait_for(lambda: "_service_maintenance:web" in remote[0].get("/v1/agent/checks").json(), what="the agent to follow the catalog")
     assert "_service_maintenance:web" not in local.get("/v1/agent/checks").json()
 
-    tab.click("Members")
+    tab.click("Nodes")
+    tab.click("Gossip members")
     tab.shows("Use the UI of an agent in dc2.")
-    tab.click("Servers")
+    tab.click("Cluster")
     voters = wait_for(lambda: len(now := healthy_voters(remote[0])) == 3 and now, seconds=60, what="three voters")
     heir, victim = [name for name, role in voters.items() if role == "voter"]
     tab.click("Transfer leadership", within=heir)
@@ -142,7 +143,7 @@ def test_actions_go_to_the_selected_datacenter(agents, open_tab):
     tab.shows("2 of 3 servers healthy, 0 may fail")
     tab.click(victim)
     assert "Use the UI of an agent in dc2." in tab.why_disabled("Force leave")
-    tab.click("Servers")
+    tab.click("Cluster")
     (needed,) = {"dc2-s1", "dc2-s2", "dc2-s3"} - {heir, victim}
     assert "no quorum" in tab.why_disabled("Remove", within=needed)
     tab.click("Remove", within=victim)

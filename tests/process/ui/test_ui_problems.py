@@ -1,4 +1,4 @@
-"""The Now view during outages and maintenance, in a real browser."""
+"""The overview during outages and maintenance, in a real browser."""
 
 import signal
 
@@ -35,7 +35,7 @@ def test_a_triple_failure_in_eight_tabs(agents, open_tab):
         tab.row("The peering with west is failing")
         assert "Nothing is wrong" not in tab.text()
     for tab in tabs:
-        tab.shows("Now 2")
+        tab.shows("Overview 2")
     tabs[3].shows("2 critical, 1 with a warning")
     tabs[0].check_appearance("now-triple")
     tabs[0].click("Next step", within="Datacenter dc2")

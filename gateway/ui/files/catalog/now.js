@@ -1,18 +1,21 @@
-// The problem list, and the latest changes.
+// The overview: the problems, the services, the servers and datacenters, and the latest changes.
 import {copy, dialog} from "../core/dialogs.js";
-import {button, card, external_link, h, link, linked, quiet, redraw, user_text} from "../core/dom.js";
+import {button, external_link, h, link, linked, quiet, redraw, summary_card, user_text} from "../core/dom.js";
 import {List, Memory} from "../core/list.js";
 import {cluster_status} from "../core/live.js";
-import {place} from "../core/route.js";
+import {place, set_query} from "../core/route.js";
 import {ago, at, since} from "../core/times.js";
 import {outage_card} from "../cluster/outage.js";
+import {cluster_cards} from "../cluster/summary.js";
 import {change_list} from "./changes.js";
 import {problems_path, summary_of} from "./problems.js";
+import {services_card} from "./service_summary.js";
 
 /** @typedef {import("./problems.js").Problem} Problem */
 /** @typedef {Problem & {key: string, status: string, gone?: boolean}} Row */
 
-const shown_changes = 15;
+const shown_changes = 8;
+const shown_problems = 5; // more would push the services off the screen
 
 /** @param {Problem} problem */
 function place_of({Kind: kind, Service: service, Node: node}) {
@@ -59,6 +62,7 @@ export function open(here, frame) {
       h(
         "span",
         {class: "what"},
+        h("span", {class: `status ${row.status}`, role: "img", "aria-label": row.status, title: row.status}),
         link(place_of(row), user_text(row.Title)),
         " ",
         user_text(row.Impact, {class: row.ServicesDown ? "critical" : "quiet", title: row.Impact}),
@@ -74,19 +78,24 @@ export function open(here, frame) {
         h(
           "span",
           {class: "ended"},
-          button("?", () => show_next_step(row), {"aria-label": "Next step", title: "Next step"}),
+          button(h("span", {}, "Next step"), () => show_next_step(row), {"aria-label": "Next step"}),
         ),
     ],
   });
-  const heading = h("h2", {"aria-live": "polite"}, "Now");
-  const sentence = h("p", {class: "well"});
+  const heading = h("h2", {"aria-live": "polite"}, "Problems");
+  const sentence = h("p", {class: "verdict"});
+  const shows_all = () => here.query.get("problems") === "all";
+  const toggle = button("", () => {
+    set_query({problems: shows_all() ? "" : "all"});
+    draw();
+  });
   const changes = h("div");
 
   function verdict() {
     if (frame.errors.length || cluster_status()?.error) return "Health is unknown: the problems could not be read.";
     if (!found) return "Loading…";
     if (found.Omitted) return `${found.Omitted} more are not listed.`;
-    return found.Problems.length === 0 && !frame.is_outdated && "Nothing is wrong.";
+    return found.Problems.length === 0 && !frame.is_outdated && h("span", {class: "all-clear"}, "Nothing is wrong.");
   }
 
   function draw_verdict() {
@@ -95,8 +104,11 @@ export function open(here, frame) {
   }
 
   function draw() {
-    list.show([...memory.present, ...memory.gone.values()]);
-    redraw(heading, (found && summary_of(found)) || "Now");
+    const rows = [...memory.present, ...memory.gone.values()];
+    list.show(shows_all() ? rows : rows.slice(0, shown_problems));
+    toggle.hidden = rows.length <= shown_problems;
+    toggle.textContent = shows_all() ? `Show the first ${shown_problems}` : `Show all ${rows.length}`;
+    redraw(heading, (found && summary_of(found)) || "Problems");
     draw_verdict();
     redraw(changes, change_list(frame.timeline, shown_changes));
   }
@@ -128,16 +140,18 @@ export function open(here, frame) {
     "div",
     {class: "head"},
     heading,
+    toggle,
     memory.dismiss_all,
     button("Copy as text", () => copy(as_text())),
   );
   return {
     element: h(
       "div",
-      {},
+      {class: "overview"},
       outage_card(frame, false),
       h("section", {}, head, sentence, list.whole),
-      card("Latest changes", changes),
+      h("div", {class: "columns"}, services_card(frame), h("div", {}, cluster_cards(frame))),
+      summary_card("Latest changes", link(place("timeline"), "Full timeline"), changes),
     ),
     list,
     redraw: draw,

@@ -18,7 +18,7 @@ const words = {critical: "critical", warning: "with a warning", unknown: "unknow
 /** Autopilot removes a dead server, so the remaining ones alone look complete. @param {ProblemList} list */
 export const server_problems = list => list.Problems.filter(each => /^(server_|redundancy)/.test(each.Kind));
 
-/** Empty without problems. @param {ProblemList} list */
+/** Empty without problems. @param {{Counts: Record<string, number>}} list */
 export const summary_of = ({Counts: counts}) =>
   Object.entries(words)
     .filter(([severity]) => counts[severity])

@@ -1,7 +1,9 @@
 // Each service's severity, as the problem list gives it.
+import {plural} from "../core/dom.js";
 import {watch} from "../core/live.js";
 import {problems_path} from "./problems.js";
 
+/** @typedef {import("../core/shapes.js").ServiceRow & {gone?: boolean}} Row */
 /** @typedef {"passing" | "warning" | "critical" | "maintenance" | "unknown"} Severity */
 /** @typedef {{status: Severity, total: number, failing: number}} Verdict Its counts leave out replaced instances. */
 
@@ -44,3 +46,24 @@ export class Verdicts {
 
 /** For what the list lacks, such as imports. @param {number} total @param {number} failing @returns {Verdict} */
 export const unjudged = (total, failing) => ({status: failing < total ? "warning" : "critical", total, failing});
+
+/**
+ * A row of the service list, with its verdict. The problem list counts a sidecar toward its instance.
+ * @template {Row} T @param {T} row @param {Verdicts | null} verdicts Null for a peer's services. @returns {T}
+ */
+export function judged(row, verdicts) {
+  if (row.failing === 0) return row;
+  const is_covered = verdicts && !row.gone && row.kind !== "connect-proxy";
+  return {...row, ...(is_covered ? verdicts.of(row.name, row.total, row.failing) : unjudged(row.total, row.failing))};
+}
+
+/** @param {Row} row */
+export function health_text({status: state, total, failing}) {
+  if (total === 0) return "No instances";
+  return state === "warning" && failing === 0
+    ? `${plural(total, "instance")}, with a warning`
+    : `${total - failing} of ${total} healthy`;
+}
+
+/** @param {Row} a @param {Row} b */
+export const by_impact = (a, b) => b.failing * a.total - a.failing * b.total || b.failing - a.failing;

@@ -1,5 +1,6 @@
 // Who the servers of the selected datacenter are and how they are, also without a leader.
 import {get, message_of, read} from "../core/api.js";
+import {status} from "../core/dom.js";
 import {by_text} from "../core/health.js";
 import {cluster, cluster_status} from "../core/live.js";
 import {datacenter, here} from "../core/route.js";
@@ -96,6 +97,12 @@ async function read_roster() {
 /** @param {Roster | null} roster @returns {string[]} */
 export const failed_servers = roster =>
   (roster?.servers || []).filter(one => one.state === "failed" || one.state === "left").map(one => one.name);
+
+/** @param {Server} server */
+export function server_status({state, autopilot}) {
+  if (state === "alive") return status("passing", autopilot ? "healthy" : state);
+  return status(state === "unknown" ? "unknown" : "critical", state);
+}
 
 // -- The latest roster, for the header and the views --
 

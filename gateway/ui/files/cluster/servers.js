@@ -2,7 +2,7 @@
 import {action, write_obstacle} from "../core/actions.js";
 import {part, write} from "../core/api.js";
 import {confirm, notify} from "../core/dialogs.js";
-import {card, h, link, note, plural, quiet, redraw, status, table, user_text} from "../core/dom.js";
+import {card, h, link, note, plural, quiet, redraw, table, user_text} from "../core/dom.js";
 import {cluster_status} from "../core/live.js";
 import {datacenter, here, place} from "../core/route.js";
 import {ago, at} from "../core/times.js";
@@ -10,7 +10,7 @@ import {change_list} from "../catalog/changes.js";
 import {problems_path, server_problems} from "../catalog/problems.js";
 import {has_reported, last_contact} from "./autopilot.js";
 import {outage_card} from "./outage.js";
-import {refresh_roster, roster} from "./roster.js";
+import {refresh_roster, roster, server_status} from "./roster.js";
 import {read_versions} from "./versions.js";
 
 const shown_changes = 20;
@@ -63,12 +63,6 @@ function actions({id, name, role, state}, servers) {
   );
 }
 
-/** @param {import("./roster.js").Server} server */
-function health_cell({state, reason, autopilot}) {
-  if (state === "alive") return status("passing", autopilot ? "healthy" : state);
-  return [status(state === "unknown" ? "unknown" : "critical", state), reason && [" ", quiet(reason)]];
-}
-
 /** @param {import("./roster.js").Server} server @param {number} newest The highest index of any log. */
 function progress_cells({state, autopilot}, newest) {
   if (!has_reported(autopilot) || autopilot.NodeStatus !== "alive") return ["-", "-", "-"];
@@ -85,7 +79,7 @@ function server_table({servers, tolerance, error}, versions) {
   const newest = Math.max(...servers.map(one => one.autopilot?.LastIndex || 0));
   const rows = servers.map(one => [
     link(place("node", one.name), user_text(one.name)),
-    health_cell(one),
+    [server_status(one), one.reason && [" ", quiet(one.reason)]],
     one.role || "-",
     one.address,
     user_text(versions.get(one.name) || "unknown"),

@@ -78,6 +78,10 @@ export const field = (label, control, hint) =>
 /** @param {Child} title @param {...Child} children */
 export const card = (title, ...children) => h("section", {}, title && h("h2", {}, title), children);
 
+/** A card that summarizes a view. @param {Child} title @param {HTMLElement} more Its link. @param {...Child} children */
+export const summary_card = (title, more, ...children) =>
+  h("section", {}, h("div", {class: "head"}, h("h2", {}, title), more), children);
+
 /** @param {string[]} heads @param {Child[][]} rows @param {Child} empty Shown instead of a table without rows. */
 export function table(heads, rows, empty) {
   if (rows.length === 0) return note(empty);

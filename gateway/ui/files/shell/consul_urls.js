@@ -64,7 +64,8 @@ function from_consul(path) {
 
 /** The route that a URL's fragment stands for. @param {string} hash */
 export function current_hash(hash) {
-  if (!parse_route(hash).view) return `#/now${hash.includes("?") ? hash.slice(hash.indexOf("?")) : ""}`;
+  if (!parse_route(hash).view || hash === "#view")
+    return `#/now${hash.includes("?") ? hash.slice(hash.indexOf("?")) : ""}`;
   return hash.replace(/^#\/pool\b/, "#/members");
 }
 

@@ -1,12 +1,12 @@
 // The header: the choice of datacenter, its servers, and how current the data is.
-import {get} from "../core/api.js";
 import {local_datacenter} from "../core/config.js";
-import {by_id, h, plural} from "../core/dom.js";
+import {by_id, h, plural, redraw} from "../core/dom.js";
 import {cluster, cluster_status, watch} from "../core/live.js";
 import {datacenter, here, place} from "../core/route.js";
 import {duration, since} from "../core/times.js";
-import {problems_path, server_problems, summary_of} from "../catalog/problems.js";
+import {problems_path, server_problems} from "../catalog/problems.js";
 import {refresh_roster, roster} from "../cluster/roster.js";
+import {refresh_summaries, summaries} from "../datacenters/summaries.js";
 import {views} from "../views.js";
 
 const select = /** @type {HTMLSelectElement} */ (by_id("datacenters"));
@@ -48,44 +48,25 @@ function draw() {
   by_id("age").textContent = status ? `${status.agent_down ? "" : "· "}${age}` : "";
 }
 
-/** @param {string[]} names */
-function list_datacenters(names) {
-  const all = [...new Set([local_datacenter, ...names, datacenter()])];
+function list_datacenters() {
+  const all = [...new Set([local_datacenter, ...summaries.keys(), datacenter()])];
   if (all.join() !== [...select.options].map(option => option.value).join())
-    select.replaceChildren(...all.map(name => h("option", {value: name}, name)));
+    select.replaceChildren(...all.map(name => h("option", {value: name})));
+  for (const option of select.options) {
+    const health = option.value !== datacenter() && summaries.get(option.value)?.text;
+    redraw(option, health ? `${option.value}: ${health}` : option.value);
+  }
   select.value = datacenter();
 }
 
-/** @param {string} dc */
-async function health_of(dc) {
-  try {
-    return summary_of(await get(problems_path, {dc, stale: true, timeout_ms: 5000})) || "no problems";
-  } catch (error) {
-    return /** @type {any} */ (error).status === 403 ? "" : "unreachable";
-  }
-}
-
-let is_describing = false;
-
-// The other datacenters, one at a time: those that are unreachable must not use up the browser's connections.
-async function describe_datacenters() {
-  list_datacenters((await get("catalog/datacenters", {dc: ""}).catch(() => null)) || []);
-  if (is_describing) return;
-  is_describing = true;
-  for (const option of [...select.options].filter(each => each.value !== datacenter())) {
-    const health = await health_of(option.value);
-    if (option.value !== datacenter()) option.textContent = option.value + (health && `: ${health}`);
-  }
-  is_describing = false;
-}
+const describe_datacenters = () => refresh_summaries(list_datacenters);
 
 /** @param {import("../core/timeline.js").Timeline} changes The selected datacenter's. */
 export function follow_datacenter(changes) {
   timeline = changes;
   by_id("brand").setAttribute("href", place("now"));
   by_id("servers").setAttribute("href", place("servers"));
-  list_datacenters([...select.options].map(option => option.value));
-  for (const option of select.options) option.textContent = option.value;
+  list_datacenters();
   describe_datacenters();
   const count = by_id("critical-count");
   count.textContent = "";

@@ -27,17 +27,20 @@ export function show_shortcuts() {
 
 /**
  * @param {{list: () => import("../core/list.js").List<any> | undefined,
- *   go_back: () => void, on_search: () => void}} shell
+ *   go_back: () => void, on_search: (is_submitted?: boolean) => void}} shell
  */
 export function listen_for_shortcuts(shell) {
   const search = /** @type {HTMLInputElement} */ (by_id("search"));
-  let g_pressed = 0;
+  let g_pressed = -Infinity;
 
-  /** @param {string} key */
-  function in_search(key) {
+  /** @param {KeyboardEvent} event */
+  function in_search(event) {
+    const {key} = event;
     if (key !== "Escape" && key !== "Enter") return;
+    event.preventDefault();
     search.blur();
-    if (key === "Enter") return shell.list()?.open();
+    const list = shell.list();
+    if (key === "Enter") return list ? list.open() : shell.on_search(true);
     search.value = "";
     shell.on_search();
   }
@@ -45,12 +48,13 @@ export function listen_for_shortcuts(shell) {
   document.addEventListener("keydown", event => {
     const {key} = event;
     const target = /** @type {HTMLElement} */ (event.composedPath()[0]); // an editor may be in a shadow root
-    if (target === search) return in_search(key);
+    if (target === search) return event.isComposing || in_search(event);
     if (event.ctrlKey || event.metaKey || event.altKey || event.defaultPrevented) return;
     if (target.isContentEditable || target.closest("input, textarea, select, dialog, [role=textbox]")) return;
     const list = shell.list();
-    const view = Date.now() - g_pressed < sequence_ms && Object.keys(views).find(each => views[each].letter === key);
-    g_pressed = key === "g" && !view ? Date.now() : 0;
+    const view =
+      event.timeStamp - g_pressed < sequence_ms && Object.keys(views).find(each => views[each].letter === key);
+    g_pressed = key === "g" && !view ? event.timeStamp : -Infinity;
     if (view) location.hash = place(view);
     else if (key === "/") search.focus();
     else if (key === "?") show_shortcuts();
