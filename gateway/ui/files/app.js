@@ -51,13 +51,16 @@ function on_hash_change() {
     is_search_pending = false;
     return open_view();
   }
+  // Ask only after that: a browser drops one of two overlapping traversals.
+  window.addEventListener("hashchange", () => confirm_leaving(steps), {once: true});
   history.go(-steps);
-  confirm("Discard unsaved changes?", "Your changes have not been saved.", {action: "Discard", danger: true}).then(
-    yes => {
-      may_discard = yes;
-      if (yes) history.go(steps);
-    },
-  );
+}
+
+/** @param {number} steps Through the history, to where the user wants to go. */
+async function confirm_leaving(steps) {
+  const options = {action: "Discard", danger: true};
+  may_discard = await confirm("Discard unsaved changes?", "Your changes have not been saved.", options);
+  if (may_discard) history.go(steps);
 }
 
 // Input can overtake the hashchange event. It is meant for the new view.

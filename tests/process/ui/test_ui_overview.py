@@ -181,4 +181,14 @@ def test_typing_loses_no_key(agents, open_tab):
     tab.press("b")
     tab.run("release()")
     holds("web", "#/config?q=web")
+
+    # With unsaved text, only Enter asks to leave.
+    tab.go("#/intentions/web/db")
+    tab.fill("Description", "unsaved")
+    tab.run("document.activeElement.blur()")
+    tab.press(*"/post")
+    holds("post", "#/intentions/web/db")
+    tab.press("Enter")
+    tab.click("Discard")
+    tab.row("Service", "postgres")
     assert tab.errors() == []

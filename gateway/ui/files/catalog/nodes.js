@@ -28,6 +28,7 @@ export function open(here, frame) {
   /** @type {List<Row>} */
   const list = new List({
     label: "Nodes",
+    kind: "nodes",
     place: row => place("node", row.name),
     complete: row => (failed.includes(row.name) ? row : {...row, since: frame.timeline.of_member(row.name)}),
     draw: row => [

@@ -63,7 +63,7 @@ export function services_card(frame) {
   /** @param {Row[]} all @param {boolean} is_current @param {number} unnamed */
   function explanation(all, is_current, unnamed) {
     if (!rows) return note(failure || "Loading…");
-    if (unnamed > 0) return note(link(place("services", "", {health: "failing"}), `${unnamed} more are not healthy`));
+    if (unnamed > 0) return note(link(place("services"), `${unnamed} more are not healthy`));
     if (is_filtered && all.length === 0) return note("No services are visible with your permissions.");
     if (!is_current) return note("Current health is unknown. These are the last known services.");
     return all.length === 0 && first_steps();

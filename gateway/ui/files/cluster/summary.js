@@ -52,7 +52,7 @@ export function cluster_cards(frame) {
     redraw(datacenters, datacenter_items(problems && is_known ? summarize(problems) : unknown_summary));
   }
 
-  /** @param {typeof problems} list */
+  /** @param {import("../catalog/problems.js").ProblemList | null} list */
   function take(list) {
     problems = list;
     draw();

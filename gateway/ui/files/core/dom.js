@@ -78,7 +78,7 @@ export const field = (label, control, hint) =>
 /** @param {Child} title @param {...Child} children */
 export const card = (title, ...children) => h("section", {}, title && h("h2", {}, title), children);
 
-/** A card that summarizes a view. @param {Child} title @param {HTMLElement} more Its link. @param {...Child} children */
+/** Summarizes a view. @param {Child} title @param {HTMLElement} more Its link. @param {...Child} children */
 export const summary_card = (title, more, ...children) =>
   h("section", {}, h("div", {class: "head"}, h("h2", {}, title), more), children);
 
