@@ -60,7 +60,7 @@ def test_changes_diff_and_rollback_keep_hostile_text_as_text(tab):
     tab.accept()
     assert stored(tab, "app/") == {"root": "html", HOSTILE_KEY: "2"}
 
-    tab.open("#/now", "Folder app/ now tracked", "Folder app/ rolled back 3 keys changed by", "Wrong folder", HOSTILE)
+    tab.open("#/now", "Folder app/\nnow tracked", "Folder app/\nrolled back\n3 keys changed: Wrong folder\nby Initial", HOSTILE)
     tab.check_appearance("kv-history-timeline")
     tab.click(f"Key app/{HOSTILE_KEY}")
     tab.shows(f"History of app/{HOSTILE_KEY}")
