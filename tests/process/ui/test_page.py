@@ -43,7 +43,7 @@ def test_worst_impact_first_with_filters_sorting_and_search(agents, open_tab):
     tab.click("Services")
     lists(tab, "vault", "api", "cache", "consul")
     tab.fill("Health", "Critical")
-    tab.fill("Sort", "Name A\u2013Z")
+    tab.click("Service")
     lists(tab, "vault")  # api has only a warning, as in the problem list
     assert tab.run("location.hash") == "#/services?health=critical&sort=name"
     lists(open_tab(agent, "#/services?health=failing&sort=-name"), "vault", "cache", "api")
@@ -63,13 +63,17 @@ def test_worst_impact_first_with_filters_sorting_and_search(agents, open_tab):
     tab.shows("Search: 2")
     tab.row("Node", "host-3")
     tab.click("api-id3")
-    tab.shows("api: 4 of 5 healthy", "Only one instance is shown", "10.1.0.3:8003")
+    tab.shows("api-id3 on host-3 passing", "10.1.0.3:8003")
     assert "api-id5" not in tab.text()
-    links = tab.run("[...document.querySelectorAll('main .head a')].map(a => a.hash)")
+    links = tab.run("[...document.querySelectorAll('main .head a.button')].map(a => a.hash)")
     assert links == ["#/topology/api", "#/routing/api", "#/intentions?q=api"]
-    tab.click("Show all")
-    tab.click("Deregister", within="api-id5")
+    tab.click("All instances of api")
+    tab.shows("api: 4 of 5 healthy")
+    tab.click("api-id5")
     tab.click("Deregister")
+    tab.click("Deregister")
+    tab.shows("This instance is not registered.")
+    tab.click("All instances of api")
     tab.shows("api: 4 of 4 healthy")
     assert len(agent.get("/v1/catalog/service/api").json()) == 4
     assert tab.errors() == []
@@ -91,10 +95,14 @@ def test_maintenance_deregistration_and_a_failed_node(agents, open_tab):
     tab.click("Start maintenance")
     tab.fill("Reason", "new disk")
     tab.click("Start")
-    tab.shows("web: 0 of 1 healthy", "new disk")
+    tab.shows("web on n2 maintenance", "new disk")
+    tab.click("All instances of web")
+    tab.shows("web: 0 of 1 healthy")
+    tab.row("maintenance", "new disk")
+    tab.click("web")
     assert "_service_maintenance:web" in client.get("/v1/agent/checks").json()
     tab.click("End maintenance")
-    tab.shows("web: 1 of 1 healthy")
+    tab.shows("web on n2 passing")
 
     tab.click("n2")
     tab.shows("Instances: 2")
@@ -110,6 +118,8 @@ def test_maintenance_deregistration_and_a_failed_node(agents, open_tab):
     tab.go("#/service/web?node=n2&instance=web")
     tab.click("Deregister")
     tab.click("Deregister")
+    tab.shows("This instance is not registered.")
+    tab.click("All instances of web")
     tab.shows("This service has no instances.")
     assert list(client.get("/v1/agent/services").json()) == ["plain"]
 
@@ -142,8 +152,12 @@ def test_keyboard_history_and_live_lists(agents, open_tab):
     for where in (".events", ".problems"):
         tab.wait(f"document.querySelector('{where} time')?.dateTime === '{newest}'")
     tab.press("Enter")
-    tab.shows("payments: 0 of 1 healthy", "first line\nsecond line")
+    tab.shows("payments: 0 of 1 healthy", "first line")
+    tab.press("Enter")
+    tab.shows("payments on n1 critical", "first line\nsecond line")
     assert tab.run("document.querySelector('main a[href^=https]').href") == "https://wiki.example/payments"
+    tab.press("Escape")
+    tab.shows("payments: 0 of 1 healthy")
     tab.press("Escape")
     tab.shows("Latest changes")
 
@@ -158,6 +172,7 @@ def test_keyboard_history_and_live_lists(agents, open_tab):
     tab.press("Enter")
     tab.shows("s30: 1 of 1 healthy")
     tab.press("Escape")
+    tab.shows("Services: 62")
     tab.wait(f"{selected}?.innerText === 's30'")
     assert top == tab.run("scrollY") > 0
 
@@ -180,7 +195,7 @@ def test_text_stays_text(agents, open_tab):
     agent.put("/v1/event/fire/deploy", HOSTILE.encode())
     tab = open_tab(agent)
     tab.show_as(390)
-    routes = dict.fromkeys(("now", "services", "service/odd", "members"), HOSTILE[:28])
+    routes = dict.fromkeys(("now", "services", "service/odd", "service/odd?node=n1&instance=odd", "members"), HOSTILE[:28])
     routes |= {"node/n1": "odd", "keys": "a<b>/", "keys/a%3Cb%3E%2F": '"x"', "search?q=odd": "of odd on n1", "nonsense": "Page not found"}
     for route, text in routes.items():
         tab.go(f"#/{route}")
@@ -250,7 +265,8 @@ def test_appearance(open_tab):
         for route, text in {
             "now": "No healthy instance of catalog, invoices, reports",
             "services": "Services: ",
-            "service/payments": "3 tries in 9 s",
+            "service/payments": "connect: connection refused",
+            "service/payments?node=app-2&instance=payments-7000": "3 tries in 9 s",
             "nodes": "Nodes: 7",
             "node/app-1": "jobs/billing/leader",
             "node/app-6": "down with its node",
@@ -261,7 +277,7 @@ def test_appearance(open_tab):
         }.items():
             tab.go(f"#/{route}")
             tab.shows(text)
-            tab.check_appearance(route.split("?")[0].replace("/", "-"))
+            tab.check_appearance("instance" if "instance=" in route else route.split("?")[0].replace("/", "-"))
         tab.press("?")
         tab.shows("Show these shortcuts")
         tab.check_appearance("shortcuts")

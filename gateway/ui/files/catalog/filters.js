@@ -22,8 +22,8 @@ export function choice(label, parameter, options, changed) {
   return select;
 }
 
-/** @param {() => void} changed */
-export const health_choice = changed =>
+/** @param {() => void} changed @param {[string, string][]} [more] */
+export const health_choice = (changed, more = []) =>
   choice(
     "Health",
     "health",
@@ -33,6 +33,7 @@ export const health_choice = changed =>
       ["critical", "Critical"],
       ["warning", "Warning"],
       ["passing", "Passing"],
+      ...more,
     ],
     changed,
   );

@@ -1,6 +1,7 @@
 // The details of an instance: addresses, upstreams, exposed paths, and a gateway's services.
 import {part} from "../core/api.js";
 import {h, link, note, quiet, redraw, table, user_text} from "../core/dom.js";
+import {address_of, host_port} from "../core/instances.js";
 import {place} from "../core/route.js";
 
 /** @typedef {import("./sidecars.js").Entry} Entry */
@@ -13,13 +14,6 @@ export const kind_names = {
   "mesh-gateway": "Mesh gateway",
   "terminating-gateway": "Terminating gateway",
 };
-
-/** @param {string} host @param {number} [port] */
-const host_port = (host, port) => (port ? `${host.includes(":") ? `[${host}]` : host}:${port}` : host);
-
-/** @param {Entry} entry @returns {string} */
-export const address_of = ({Node: node, Service: service}) =>
-  service.SocketPath || host_port(service.Address || node.Address, service.Port);
 
 /** @param {string} owner @param {Entry} entry */
 function address_rows(owner, entry) {
@@ -74,8 +68,7 @@ export function instance_tables(instance) {
   ].map(cells => cells.map(cell => user_text(cell)));
   return [
     [instance, ...instance.sidecars].filter(each => each.Service.Kind === "connect-proxy").map(proxy_tables),
-    h("h3", {}, "Addresses"),
-    table(["Of", "Tag", "Address"], addresses, ""),
+    addresses.length > 1 && [h("h3", {}, "Addresses"), table(["Of", "Tag", "Address"], addresses, "")],
   ];
 }
 

@@ -3,12 +3,17 @@ import {part} from "../core/api.js";
 
 const typing_pause_ms = 250;
 
+/** Letters and digits stay, and all else is escaped, so the text ends neither the pattern nor the string.
+ * @param {string} literal */
+const escaped = literal => literal.replace(/[^A-Za-z0-9]/gu, each => `\\x{${each.codePointAt(0)?.toString(16)}}`);
+
+/** The health API's `filter` parameter for the instances of a node. @param {string} node */
+export const node_filter = node => `filter=${part(`Node.Node matches \`(?i)^${escaped(node)}$\``)}`;
+
 /** The API's `filter` parameter for instances that contain `text`, which may be ADDRESS:PORT. @param {string} text */
 export function instance_filter(text) {
-  /** Letters and digits stay, and all else is escaped, so the text ends neither the pattern nor the string.
-   * @param {string} literal */
-  const pattern = literal =>
-    `\`(?i)${literal.replace(/[^A-Za-z0-9]/gu, each => `\\x{${each.codePointAt(0)?.toString(16)}}`)}\``;
+  /** @param {string} literal */
+  const pattern = literal => `\`(?i)${escaped(literal)}\``;
   /** @param {string} literal */
   const at = literal =>
     `(ServiceAddress matches ${pattern(literal)} or (ServiceAddress == "" and Address matches ${pattern(literal)}))`;

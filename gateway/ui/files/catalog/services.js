@@ -1,13 +1,16 @@
 // All services of the datacenter, or those imported from a peer.
 import {get} from "../core/api.js";
-import {h, link, plural, quiet, status, tag, user_text} from "../core/dom.js";
-import {List, Memory} from "../core/list.js";
+import {h, plural, quiet, status, tag, user_text} from "../core/dom.js";
+import {by_text, rank} from "../core/health.js";
+import {Memory} from "../core/list.js";
 import {place} from "../core/route.js";
 import {is_listed} from "../core/shapes.js";
 import {ago} from "../core/times.js";
-import {choice, count_text, has_health, health_choice, order, sort_choice} from "./filters.js";
+import {choice, count_text, has_health, health_choice} from "./filters.js";
+import {health_bar} from "./health_bar.js";
 import {after_typing, instance_filter} from "./instance_search.js";
 import {of_peer, peer_notice} from "./peers.js";
+import {Table} from "./table.js";
 import {unjudged, Verdicts} from "./verdicts.js";
 
 /** @typedef {import("../core/shapes.js").ServiceRow & {gone?: boolean, since?: string, outdated?: boolean}} Row */
@@ -24,6 +27,58 @@ function health_text({status: state, total, failing}) {
 
 /** @param {Row} a @param {Row} b */
 const by_impact = (a, b) => b.failing * a.total - a.failing * b.total || b.failing - a.failing;
+
+/** @param {(a: Row, b: Row) => number} compare @returns {(rows: Row[], sign: number) => Row[]} */
+const sort_by = compare => (rows, sign) => rows.sort((a, b) => sign * (compare(a, b) || by_text(a.name, b.name)));
+
+/** The failing share has the service's severity. @param {Row} row */
+const bar = ({status: state, total, failing}) =>
+  health_bar([
+    [state, failing],
+    [failing ? "passing" : state, total - failing],
+  ]);
+
+/** @param {(row: Row) => string} place_of @param {Memory<Row>} memory @returns {import("./table.js").Column<Row>[]} */
+const columns = (place_of, memory) => [
+  {
+    key: "name",
+    title: "Service",
+    width: "minmax(10rem, 3fr)",
+    cell: row => [
+      h("a", {href: place_of(row), title: row.name}, user_text(row.name)),
+      row.kind && quiet(" ", row.kind),
+    ],
+    sort: sort_by(() => 0),
+  },
+  {
+    key: "health",
+    title: "Health",
+    width: "17rem",
+    cell: row =>
+      memory.dismissal(row) || [
+        row.outdated ? status("unknown", `was: ${health_text(row)}`) : status(row.status, health_text(row)),
+        row.since && quiet(" ", ago(row.since)),
+      ],
+    sort: sort_by((a, b) => rank[a.status] - rank[b.status] || by_impact(a, b)),
+  },
+  {
+    key: "instances",
+    title: "Instances",
+    width: "12rem",
+    cell: row => !row.gone && h("span", {class: "share"}, h("span", {}, String(row.total)), !row.outdated && bar(row)),
+    sort: (rows, sign) => rows.sort((a, b) => sign * (b.total - a.total) || by_text(a.name, b.name)),
+    descends: true,
+  },
+  {
+    key: "tags",
+    title: "Tags",
+    width: "minmax(10rem, 3fr)",
+    cell: ({tags}) => [
+      tags.slice(0, shown_tags).map(tag),
+      tags.length > shown_tags && quiet(`+${tags.length - shown_tags}`),
+    ],
+  },
+];
 
 /** Offered only where there are peers. @param {string} peer @param {() => void} changed */
 function source_choice(peer, changed) {
@@ -52,35 +107,26 @@ export function open(here, frame) {
   let by_instance = {text: "", names: new Set()};
   /** @type {Memory<Row>} */
   const memory = new Memory(show);
-  const verdicts = peer ? null : new Verdicts(frame, show);
+  const verdicts = peer ? null : new Verdicts(frame, update);
   const title = peer ? `Services imported from ${peer}` : "Services";
   const heading = h("h2", {}, title);
   const notice = peer_notice();
   const health = health_choice(show);
-  const sort = sort_choice(show, [["instances", "Most instances"]]);
-  /** @type {List<Row>} */
-  const list = new List({
+  /** @param {Row} row */
+  const place_of = row => place("service", row.name, {peer});
+  /** @type {Table<Row>} */
+  const list = new Table({
     label: "Services",
-    place: row => place("service", row.name, {peer}),
+    kind: "services",
+    place: place_of,
     complete: row => ({
       ...row,
       outdated: frame.is_outdated,
       since: row.status === "passing" || peer ? undefined : frame.timeline.of_service(row),
     }),
-    draw: row => [
-      h(
-        "span",
-        {class: "what"},
-        link(list.place(row), user_text(row.name)),
-        " ",
-        row.kind && quiet(row.kind, " "),
-        row.tags.slice(0, shown_tags).map(tag),
-      ),
-      row.outdated ? status("unknown", `was: ${health_text(row)}`) : status(row.status, health_text(row)),
-      h("span", {class: "when quiet"}, ago(row.since)),
-      memory.dismissal(row),
-    ],
+    sorted: show,
   });
+  list.set_columns(columns(place_of, memory));
 
   /** @param {number} count */
   function why_empty(count) {
@@ -105,7 +151,11 @@ export function open(here, frame) {
       row => has_health(row.status, health.value) && (row.words.includes(text) || found.has(row.name)),
     );
     heading.textContent = `${title}: ${count_text(kept.filter(row => !row.gone).length, memory.present.length)}`;
-    list.show(kept.sort(order(sort.value, by_impact, row => row.total)), why_empty(all.length));
+    list.show(kept, why_empty(all.length));
+  }
+
+  function update() {
+    list.keep_in_place(show);
   }
 
   const search_instances = after_typing(frame, async () => {
@@ -128,12 +178,12 @@ export function open(here, frame) {
     memory.present = memory.present.filter(row => row.kind !== "connect-proxy");
     memory.take(rows.filter(is_listed));
     notice.update(meta);
-    show();
+    update();
   };
   const path = peer ? of_peer("internal/ui/services?failing", peer) : "internal/ui/services?failing&changed";
   frame.watch(path, take, {shape: "services", on_error: error => list.fail(error)});
   frame.on_outdated(() => list.render());
-  const head = h("div", {class: "head"}, heading, memory.dismiss_all, source_choice(peer, frame.reopen), health, sort);
+  const head = h("div", {class: "head"}, heading, memory.dismiss_all, source_choice(peer, frame.reopen), health);
   return {
     element: h("section", {}, head, notice.element, list.whole),
     list,

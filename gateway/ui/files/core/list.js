@@ -36,6 +36,7 @@ export class List {
     this.selected = null;
     /** @type {{top: number, selected: string | null} | null} */
     this.restored = null;
+    /** @type {HTMLElement} */
     this.element = h("div", {class: `list ${kind}`, role: "list", "aria-label": label, hidden: true});
     this.empty = h("p", {class: "quiet"}, "Loading…");
     /** The element to insert. */
@@ -53,7 +54,7 @@ export class List {
   /** @param {T[]} rows @param {string} [empty] Why there are no rows, if there are none. */
   show(rows, empty = "") {
     this.rows = rows;
-    this.element.style.height = `${rows.length * this.row_height}px`;
+    this.element.style.height = `${this.top_of(rows.length)}px`;
     this.element.hidden = rows.length === 0;
     this.empty.hidden = rows.length > 0 || !empty;
     this.empty.textContent = empty;
@@ -76,6 +77,27 @@ export class List {
     return phone.matches ? this.phone_height : 52;
   }
 
+  /** In pixels from the top of the list. @param {number} position */
+  top_of(position) {
+    return position * this.row_height;
+  }
+
+  /** The inverse of top_of(). @param {number} top */
+  position_at(top) {
+    return Math.floor(top / this.row_height);
+  }
+
+  /** @returns {HTMLElement} */
+  new_node() {
+    return h("div", {role: "listitem"});
+  }
+
+  /** Tells screen readers where a row is among all. @param {HTMLElement} node @param {number} position */
+  set_position(node, position) {
+    node.setAttribute("aria-posinset", String(position + 1));
+    node.setAttribute("aria-setsize", String(this.rows.length));
+  }
+
   get current() {
     return this.selected ?? this.rows[0]?.key;
   }
@@ -83,9 +105,10 @@ export class List {
   /** @param {boolean} [with_extra] Otherwise the extra rows follow with the next frame. */
   render(with_extra = false) {
     if (this.rows.length === 0 && this.drawn.size === 0) return;
-    this.element.style.height = `${this.rows.length * this.row_height}px`;
-    const top = Math.floor(Math.max(0, -this.element.getBoundingClientRect().top) / this.row_height);
-    const height = Math.ceil(window.innerHeight / this.row_height);
+    this.element.style.height = `${this.top_of(this.rows.length)}px`;
+    const scrolled = Math.max(0, -this.element.getBoundingClientRect().top);
+    const top = this.position_at(scrolled);
+    const height = this.position_at(scrolled + window.innerHeight) - top + 1;
     const first = Math.max(0, top - extra_rows);
     const wanted = this.rows.slice(first, first + height + 2 * extra_rows);
     const focused = this.focused();
@@ -130,12 +153,13 @@ export class List {
 
   /** @param {T} row @param {number} position */
   node_of(row, position) {
-    /** @param {{target: Element}} event */
+    /** @param {any} event */
     const onclick = event => {
       this.selected = row.key;
-      if (!event.target.closest("a, button")) this.open();
+      if (!event.target.closest("a, button") && !String(getSelection())) this.open();
     };
-    const node = this.drawn.get(row.key) || h("div", {role: "listitem", onclick});
+    const node = this.drawn.get(row.key) || this.new_node();
+    node.onclick = onclick;
     this.drawn.set(row.key, node);
     const complete = this.complete(row);
     const content = stringify_json(complete);
@@ -144,9 +168,8 @@ export class List {
       fill(node, this.draw(complete));
       node.className = `row ${row.status || ""}${row.gone ? " gone" : ""}`;
     }
-    node.style.top = `${position * this.row_height}px`;
-    node.setAttribute("aria-posinset", String(position + 1));
-    node.setAttribute("aria-setsize", String(this.rows.length));
+    node.style.top = `${this.top_of(position)}px`;
+    this.set_position(node, position);
     node.toggleAttribute("data-selected", row.key === this.current);
     return node;
   }
@@ -156,7 +179,7 @@ export class List {
     const next = Math.min(this.rows.length - 1, Math.max(0, this.rows.findIndex(row => row.key === this.current) + by));
     if (next < 0) return;
     this.selected = this.rows[next].key;
-    const top = this.element.getBoundingClientRect().top + next * this.row_height;
+    const top = this.element.getBoundingClientRect().top + this.top_of(next);
     const margin = 2 * this.row_height;
     if (top < margin) window.scrollBy(0, top - margin);
     else if (top > window.innerHeight - margin) window.scrollBy(0, top - window.innerHeight + margin);

@@ -1,4 +1,5 @@
 // What views need of large results. The worker reduces them, so the rest never reaches a tab.
+import {folded, instance_rows, sidecar_rows} from "./instances.js";
 
 /** @typedef {{key: string, name: string, kind: string, tags: string[], total: number, failing: number, status: string,
  *   nodes: string[], words: string}} ServiceRow */
@@ -7,9 +8,6 @@
 
 /** @param {string[]} words */
 const searchable = words => words.join("\n").toLowerCase();
-
-/** The servers treat names that differ only in ASCII case as one. @param {string} name */
-export const folded = name => name.replace(/[A-Z]+/g, letters => letters.toLowerCase());
 
 /**
  * `rows`, with `changed` replacing those of the same name.
@@ -41,6 +39,8 @@ export const shapes = {
       nodes: row.FailingCount ? row.Nodes || [] : [], // one for each instance
       words: searchable([row.Name, ...(row.Tags || [])]),
     })),
+  instances: instance_rows,
+  sidecars: sidecar_rows,
   // From internal/ui/nodes?summary.
   nodes: rows =>
     rows.map(row => ({

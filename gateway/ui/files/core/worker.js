@@ -93,7 +93,8 @@ class Query {
         if (slot && this.listeners.size === 0) return;
         await this.read();
         failures = 0;
-        if (!this.index) delay = 2000; // the endpoint does not block
+        if (!this.index)
+          delay = 2000; // the endpoint does not block
         else if (this.text && this.text.length > 1e6) delay = this.text.length / 1000; // at most 1 MB a second
       } catch (error) {
         if (this.abort.signal.aborted) continue;
@@ -135,11 +136,11 @@ class Query {
     this.index = meta.index < this.index ? 0 : meta.index;
     if (is_delta) return this.apply(JSON.parse(body), has_new_meta);
     if (body === this.text && !has_new_meta) return;
-    if (body !== this.text) JSON.parse(body); // a tab must never receive what is not JSON
+    this.rows = JSON.parse(body); // a tab must never receive what is not JSON
     this.text = body;
-    this.rows = null;
     this.shaped.clear();
     for (const [id, {port, shape}] of this.listeners) this.publish(id, port, shape);
+    this.rows = null; // the text is smaller
   }
 
   /** @param {any[]} changed The rows that differ from the last result. @param {boolean} has_new_meta */
