@@ -152,7 +152,7 @@ def test_keyboard_history_and_live_lists(agents, open_tab):
     for where in (".events", ".problems"):
         tab.wait(f"document.querySelector('{where} time')?.dateTime === '{newest}'")
     tab.press("Enter")
-    tab.shows("payments: 0 of 1 healthy", "first line")
+    tab.shows("payments: 0 of 1 healthy", "Instances: 1", "first line")
     tab.press("Enter")
     tab.shows("payments on n1 critical", "first line\nsecond line")
     assert tab.run("document.querySelector('main a[href^=https]').href") == "https://wiki.example/payments"

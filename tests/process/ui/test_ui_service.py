@@ -4,6 +4,7 @@ from urllib.parse import parse_qsl, quote
 
 import pytest
 
+from support import peering
 from support.access import DENY, ROOT, ask, token_for
 from support.agent import agent as start_agent
 from support.agent import wait_for
@@ -137,7 +138,7 @@ def test_every_instance_is_reachable_and_updates_move_nothing(server, tab):
     for number in range(1, 251):
         register(server, "many", number)
     tab.go("#/service/many")
-    tab.shows("many: 250 of 250 healthy")
+    tab.shows("250 passing")
     has_columns(tab)
     tab.run("scrollTo(0, document.body.scrollHeight)")
     tab.row("many-250")
@@ -147,7 +148,7 @@ def test_every_instance_is_reachable_and_updates_move_nothing(server, tab):
     top = tab.run(f"(window.kept = {link}).focus(), kept.getBoundingClientRect().top")
     for healthy, number in ((249, 240), (248, 125), (247, 1)):  # from below, from within the window, from above
         register(server, "many", number, "critical")
-        tab.shows(f"many: {healthy} of 250 healthy")
+        tab.shows(f"{healthy} passing")
         assert tab.run("document.activeElement === kept")
         assert abs(tab.run("kept.getBoundingClientRect().top") - top) < 1
 
@@ -209,3 +210,19 @@ def test_the_list_of_services_has_the_severity_of_the_problem_list(server, tab):
         tab.go(f"#/services?health={severity}&q={name}")
         lists(tab, name)
         tab.wait(f"document.querySelector('main tbody .status.{severity}')")
+
+
+def test_an_imported_service_has_no_actions_and_no_links_to_nodes(agents, open_tab):
+    east, west = peering.server(agents, "east", UI_FLAG), peering.server(agents, "west")
+    peering.peer(east, west)
+    for number, status in ((1, "passing"), (2, "critical")):
+        register(west, "rates", number, status)
+    peering.export(west, "east", "rates")
+    tab = open_tab(east, "#/service/rates?peer=west")
+    tab.shows("rates from west: 1 of 2 healthy")
+    lists(tab, "rates-2", "rates-1")
+    assert tab.run("document.querySelectorAll('main tbody a').length") == 2
+    tab.click("rates-2")
+    tab.shows("rates-2 on rates-n2 critical", "Peers do not export output.")
+    assert "Deregister" not in tab.text()
+    assert tab.errors() == []

@@ -40,6 +40,7 @@ function sort_by(text) {
  * @returns {Column[]}
  */
 export function instance_columns(rows, {metadata, is_imported, place_of, set_where}) {
+  if (rows.length === 0) return [];
   /** @param {string} prefix @param {string | undefined} value @param {string} [kind] */
   const filter = (prefix, value, kind = "value") =>
     value && button(user_text(value), () => set_where(prefix + value), {class: kind, title: `Show only ${value}`});

@@ -79,45 +79,44 @@ export function instance_table(frame, name, peer) {
     table.show(kept, why_empty());
   }
 
-  function set_columns() {
-    if (!rows?.length) return;
-    const columns = instance_columns(rows, {
-      metadata: metadata.chosen,
-      is_imported: Boolean(peer),
-      place_of,
-      set_where,
-    });
+  /** @param {Row[]} all */
+  const columns_of = all =>
+    instance_columns(all, {metadata: metadata.chosen, is_imported: Boolean(peer), place_of, set_where});
+
+  /** @param {Row[]} all @param {ReturnType<typeof columns_of>} columns */
+  function show(all, columns) {
+    rows = all;
+    choose.disabled = false;
     table.set_columns(columns);
     table.whole.classList.toggle("many-columns", columns.length > columns_that_fit);
+    table.keep_in_place(draw);
   }
 
-  const choose_columns = () =>
-    metadata.choose(() => {
-      set_columns();
-      draw();
-    });
-  const columns = button("Columns", choose_columns, {disabled: true});
+  const choose = button("Columns", () => metadata.choose(() => rows && show(rows, columns_of(rows))), {disabled: true});
+  /** @type {ReturnType<typeof setTimeout> | undefined} */
+  let pending;
+  frame.on_close(() => clearTimeout(pending));
   frame.on_outdated(draw);
   return {
-    element: [h("div", {class: "head instances-head"}, title, summary, chip, health, columns), bar, table.whole],
+    element: [h("div", {class: "head instances-head"}, title, summary, chip, health, choose), bar, table.whole],
     list: table,
     set_where,
-    /** @param {Row[]} all */
+    /** In two tasks, so that each is short. @param {Row[]} all */
     take(all) {
-      rows = all;
-      columns.disabled = false;
       metadata.take(all);
-      table.keep_in_place(() => {
-        set_columns();
-        draw();
-      });
+      const columns = columns_of(all);
+      clearTimeout(pending);
+      pending = setTimeout(() => show(all, columns));
     },
     /** Rows stay during an outage, but not once they are denied. @param {{status: number}} error */
     fail(error) {
-      if (error.status === 403) this.take([]);
-      else if (rows) return;
-      rows = null;
-      table.fail(error);
+      if (error.status === 403) {
+        clearTimeout(pending);
+        metadata.take([]);
+        show([], []);
+        rows = null;
+      }
+      if (!rows) table.fail(error);
     },
     /** @param {string} text */
     filter(text) {

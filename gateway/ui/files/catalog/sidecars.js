@@ -37,7 +37,8 @@ function with_sidecar(row, {status, checks, check, output, words}) {
   return is_worse ? {...both, status, checks, check: `Sidecar: ${check}`, output} : both;
 }
 
-/** with_sidecars() for rows. @param {InstanceRow[]} rows @param {import("../core/instances.js").SidecarRow[]} sidecars */
+/** with_sidecars() for rows.
+ * @param {InstanceRow[]} rows @param {import("../core/instances.js").SidecarRow[]} sidecars */
 export function rows_with_sidecars(rows, sidecars) {
   if (sidecars.length === 0) return rows;
   const by_key = new Map(rows.map(row => [row.key, row]));
