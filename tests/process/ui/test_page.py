@@ -57,7 +57,7 @@ def test_worst_impact_first_with_filters_sorting_and_search(agents, open_tab):
 
     tab.go("#/nodes?health=critical")
     lists(tab, "app-6")
-    tab.click("Now 1")
+    tab.click("Overview 1")
     tab.shows("Latest changes")
     tab.fill("Search", "10.1.0.3")
     tab.shows("Search: 2")
@@ -126,7 +126,8 @@ def test_maintenance_deregistration_and_a_failed_node(agents, open_tab):
     client.kill()
     tab.go("#/now")
     tab.row("Node n2 is down", "No healthy instance of plain; 1 instance affected")
-    tab.click("Members")
+    tab.click("Nodes")
+    tab.click("Gossip members")
     tab.click("Force leave", within="n2")
     tab.click("Force leave")
     tab.row("n2", "left")

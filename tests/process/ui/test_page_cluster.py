@@ -121,6 +121,7 @@ def test_actions_go_to_the_selected_datacenter(agents, open_tab):
 
     tab.go("#/service/web?dc=dc2")
     tab.shows("/v1/health/service/web?passing&dc=dc2")
+    tab.click("web")
     tab.click("Start maintenance")
     tab.click("Start")
     tab.shows("End maintenance")

@@ -1,6 +1,6 @@
 // All services of the datacenter, or those imported from a peer.
 import {get} from "../core/api.js";
-import {h, plural, quiet, status, tag, user_text} from "../core/dom.js";
+import {h, quiet, status, tag, user_text} from "../core/dom.js";
 import {by_text, rank} from "../core/health.js";
 import {Memory} from "../core/list.js";
 import {place} from "../core/route.js";
@@ -11,22 +11,11 @@ import {health_bar} from "./health_bar.js";
 import {after_typing, instance_filter} from "./instance_search.js";
 import {of_peer, peer_notice} from "./peers.js";
 import {Table} from "./table.js";
-import {unjudged, Verdicts} from "./verdicts.js";
+import {by_impact, health_text, judged, Verdicts} from "./verdicts.js";
 
 /** @typedef {import("../core/shapes.js").ServiceRow & {gone?: boolean, since?: string, outdated?: boolean}} Row */
 
 const shown_tags = 6;
-
-/** @param {Row} row */
-function health_text({status: state, total, failing}) {
-  if (total === 0) return "No instances";
-  return state === "warning" && failing === 0
-    ? `${plural(total, "instance")}, with a warning`
-    : `${total - failing} of ${total} healthy`;
-}
-
-/** @param {Row} a @param {Row} b */
-const by_impact = (a, b) => b.failing * a.total - a.failing * b.total || b.failing - a.failing;
 
 /** @param {(a: Row, b: Row) => number} compare @returns {(rows: Row[], sign: number) => Row[]} */
 const sort_by = compare => (rows, sign) => rows.sort((a, b) => sign * (compare(a, b) || by_text(a.name, b.name)));
@@ -135,17 +124,10 @@ export function open(here, frame) {
     return peer ? "No services are imported from this peer." : "No services are registered.";
   }
 
-  /** The list counts a sidecar toward its instance. @param {Row} row @returns {Row} */
-  function judged(row) {
-    if (row.failing === 0) return row;
-    const is_covered = verdicts && !row.gone && row.kind !== "connect-proxy";
-    return {...row, ...(is_covered ? verdicts.of(row.name, row.total, row.failing) : unjudged(row.total, row.failing))};
-  }
-
   function show() {
     if (!is_loaded) return;
     const text = wanted.toLowerCase();
-    const all = memory.rows.map(judged);
+    const all = memory.rows.map(row => judged(row, verdicts));
     const found = by_instance.text === wanted ? by_instance.names : new Set();
     const kept = all.filter(
       row => has_health(row.status, health.value) && (row.words.includes(text) || found.has(row.name)),
