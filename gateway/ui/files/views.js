@@ -19,7 +19,12 @@ export const views = {
   now: {name: "Overview", letter: "n", styles: ["catalog/now.css"], load: () => import("./catalog/now.js")},
   search: {of: "now", load: () => import("./catalog/search.js")},
   manual: {of: "now", load: () => import("./shell/manual.js")},
-  services: {name: "Services", letter: "s", styles: ["catalog/service.css"], load: () => import("./catalog/services.js")},
+  services: {
+    name: "Services",
+    letter: "s",
+    styles: ["catalog/service.css"],
+    load: () => import("./catalog/services.js"),
+  },
   service: {of: "services", styles: ["catalog/service.css"], load: () => import("./catalog/service.js")},
   topology: {name: "Topology", letter: "t", styles: ["graph/graph.css"], load: () => import("./topology/view.js")},
   routing: {of: "topology", styles: ["graph/graph.css"], load: () => import("./routing/view.js")},

@@ -1,0 +1,35 @@
+"""What a service's failing instances have in common, in the web UI."""
+
+from support.failure_patterns import VERSION_PATTERN, deploy, fail, set_instances
+from support.ui import HOSTILE
+from support.ui_editing import tab_with_acls
+from support.ui_keys import apply, track
+
+TITLE = "What the failures have in common"
+
+
+def test_the_patterns_come_and_go_and_follow_the_token():
+    with tab_with_acls() as tab:
+        deploy(tab.server)
+        track(tab, "config/")
+        tab.open("#/service/web", "60 of 60 healthy")
+        apply(tab, "config/web/", {"pool": "0"}, HOSTILE)
+        fail(tab.server)
+        tab.shows(TITLE, VERSION_PATTERN.replace("`", ""), "10 of 10 failing instances report dial tcp …: refused")
+        tab.shows("after a change to config/web/pool", "<img src=x")
+        assert not tab.run("document.querySelector('main img')")
+        tab.check_appearance("service-patterns")
+        tab.click("Show them")
+        tab.wait("location.hash === '#/service/web?where=meta%3Aversion%3D2.1'")
+        tab.until(lambda: len(tab.rows()) == 10, "the ten instances of that version")
+        tab.click("History")
+        tab.shows("History of config/web/pool")
+
+        tab.log_in(tab.token("web", 'service "web" { policy = "read" } node_prefix "" { policy = "read" }'))
+        tab.go("#/service/web")
+        tab.shows(VERSION_PATTERN.replace("`", ""))
+        assert "config/web" not in tab.text()
+        set_instances(tab.server, range(9), "passing")
+        tab.shows("59 of 60")
+        tab.lacks(TITLE)
+        assert tab.errors() == []
