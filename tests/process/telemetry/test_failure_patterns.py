@@ -1,7 +1,8 @@
 """What a service's failing instances have in common, through the API and `troupe status`."""
 
 from support.access import DENY, ROOT, ask, run, token_for
-from support.failure_patterns import VERSION_PATTERN, deploy, fail
+from support.agent import wait_for
+from support.failure_patterns import ALL, FAILING, VERSION_PATTERN, set_instances
 from support.problems import problem
 
 PATH = "/v1/health/patterns/web"
@@ -21,11 +22,12 @@ def patterns(agent, token):
 
 def test_the_patterns_use_only_what_the_token_may_read(agents):
     agent = agents(config=DENY)
-    deploy(agent)
+    wait_for(lambda: ask(agent, "GET", "/v1/acl/token/self", ROOT).status == 200, what="the management token")
+    set_instances(agent, ROOT, ALL, "passing")
     assert run(agent, "kv track", "config/").returncode == 0
     assert patterns(agent, ROOT) == {}
     assert ask(agent, "PUT", "/v1/kv/config/web/pool", ROOT, "0").status == 200
-    fail(agent)
+    set_instances(agent, ROOT, FAILING, "critical")
     found = patterns(agent, ROOT)
     assert found["meta"] == {"Kind": "meta", "Value": "version=2.1", "Failing": 9, "Healthy": 1, "Text": VERSION_PATTERN}
     assert found["output"]["Text"] == "10 of 10 failing instances report `dial tcp …: refused`"

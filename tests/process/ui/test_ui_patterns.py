@@ -1,8 +1,8 @@
 """What a service's failing instances have in common, in the web UI."""
 
-from support.failure_patterns import VERSION_PATTERN, deploy, fail, set_instances
+from support.failure_patterns import ALL, FAILING, VERSION_PATTERN, set_instances
 from support.ui import HOSTILE
-from support.ui_editing import tab_with_acls
+from support.ui_editing import ROOT, tab_with_acls
 from support.ui_keys import apply, track
 
 TITLE = "What the failures have in common"
@@ -10,11 +10,11 @@ TITLE = "What the failures have in common"
 
 def test_the_patterns_come_and_go_and_follow_the_token():
     with tab_with_acls() as tab:
-        deploy(tab.server)
+        set_instances(tab.server, ROOT, ALL, "passing")
         track(tab, "config/")
         tab.open("#/service/web", "60 of 60 healthy")
         apply(tab, "config/web/", {"pool": "0"}, HOSTILE)
-        fail(tab.server)
+        set_instances(tab.server, ROOT, FAILING, "critical")
         tab.shows(TITLE, VERSION_PATTERN.replace("`", ""), "10 of 10 failing instances report dial tcp …: refused")
         tab.shows("after a change to config/web/pool", "<img src=x")
         assert not tab.run("document.querySelector('main img')")
@@ -29,7 +29,7 @@ def test_the_patterns_come_and_go_and_follow_the_token():
         tab.go("#/service/web")
         tab.shows(VERSION_PATTERN.replace("`", ""))
         assert "config/web" not in tab.text()
-        set_instances(tab.server, range(9), "passing")
+        set_instances(tab.server, ROOT, range(9), "passing")
         tab.shows("59 of 60")
         tab.lacks(TITLE)
         assert tab.errors() == []

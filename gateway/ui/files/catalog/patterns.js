@@ -10,7 +10,7 @@ const interval_ms = 2000; // the agent reads all instances for each request
 /** @param {Pattern} pattern @param {(where: string) => void} set_where */
 function item({Kind: kind, Value: value, Text: text}, set_where) {
   const where = `${kind}:${value}`;
-  const words = text.split("`").map((each, i) => (i % 2 ? h("code", {}, user_text(each)) : each));
+  const words = text.split("`").map((each, i) => (i % 2 ? h("code", {}, user_text(each)) : user_text(each)));
   const more =
     kind === "change"
       ? link(place("history", value), "History")
