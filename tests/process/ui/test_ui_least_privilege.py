@@ -11,7 +11,7 @@ VIEWS = {
     "service/shop?node=shop-host&instance=shop": "shop is broken",
     "search?q=sho": "shop",
     "nodes": "shop-host",
-    "node/shop-host": "shop is broken",
+    "node/shop-host": "Instances: 1",
     "members": "",
     "topology": "",
     "routing/shop": "shop",

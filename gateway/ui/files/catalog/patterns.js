@@ -57,7 +57,10 @@ export function pattern_panel(frame, {list, set_where}) {
       is_due = false;
       const content = await get(path).then(
         body => panel(body?.Patterns ?? []),
-        () => (is_due = true) && note("The failures could not be compared."),
+        () => {
+          is_due = true;
+          return note("The failures could not be compared.");
+        },
       );
       if (!frame.closed) show(has_failures && content);
       await new Promise(resolve => setTimeout(resolve, interval_ms));
