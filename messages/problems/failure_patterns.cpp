@@ -26,7 +26,7 @@ namespace {
 
 using namespace std::chrono_literals;
 
-constexpr double false_pattern_rate_max = 0.005;
+constexpr double false_pattern_rate_max = 0.01;
 constexpr std::size_t attribute_patterns_max = 3;
 constexpr std::size_t same_output_instances_min = 3;
 constexpr std::size_t shown_output_bytes_max = 160;
@@ -128,16 +128,30 @@ attribute_counts count_attributes(const instance_group& failing, const instance_
   return counts;
 }
 
+// Among many attributes one fits by chance, so the rate is divided by their number. Those that
+// could not pass with any failures do not count (Tarone's correction), which helps small services.
+double log_chance_limit(const attribute_counts& counts, attribute_count all) {
+  std::vector<double> best_cases;
+  for (const auto& [held, count] : counts) {
+    const auto holders = count.failing + count.healthy;
+    const auto failing = std::min(holders, all.failing);
+    if (failing > 1)
+      best_cases.push_back(log_chance({failing, holders - failing}, all));
+  }
+  std::ranges::sort(best_cases);
+  for (std::size_t tested = 1;; ++tested) {
+    const double limit = std::log(false_pattern_rate_max / static_cast<double>(tested));
+    if (tested >= best_cases.size() || best_cases[tested] >= limit)
+      return limit;
+  }
+}
+
 // The one that chance explains least, and those that the same instances have.
 std::vector<attribute> strongest_attributes(const instance_group& failing,
                                             const instance_group& healthy) {
   const attribute_count all{failing.size(), healthy.size()};
   const auto counts = count_attributes(failing, healthy);
-  // Among many attributes, one fits by chance (Bonferroni's correction).
-  const auto tested = std::ranges::count_if(counts, [&](const auto& each) {
-    return each.second.failing + each.second.healthy > 1 && each.second != all;
-  });
-  double least = std::log(false_pattern_rate_max / static_cast<double>(std::max(tested, 1L)));
+  double least = log_chance_limit(counts, all);
   const attribute_counts::value_type* best = nullptr;
   for (const auto& each : counts) {
     const auto& count = each.second;
@@ -225,25 +239,29 @@ std::string output_shape(const HealthCheck& check) {
   return std::string(utf8_front(shape, shown_output_bytes_max));
 }
 
-void add_output(const instance_group& failing, FailurePatterns& out) {
-  std::map<std::string, std::size_t> counts;
+void add_output(const instance_group& failing, std::string_view noun, FailurePatterns& out) {
+  using output = std::pair<std::string, bool>;  // its shape, and whether it is a sidecar's
+  std::map<output, std::size_t> counts;
   for (const auto* one : failing) {
-    std::set<std::string> shapes;
+    std::set<output> shapes;
     for (const auto* check : one->critical)
-      shapes.insert(output_shape(*check));
+      shapes.emplace(output_shape(*check),
+                     !check->service_id().empty() &&
+                         folded(check->service_id()) != folded(one->row->service().id()));
     for (const auto& shape : shapes)
       ++counts[shape];
   }
   std::erase_if(counts, [](const auto& each) {
-    return std::ranges::none_of(each.first, [](char c) { return c > ' '; });
+    return std::ranges::none_of(each.first.first, [](char c) { return c > ' '; });
   });
   const auto most = std::ranges::max_element(counts, {}, [](const auto& e) { return e.second; });
   if (most == counts.end() || most->second < same_output_instances_min ||
       !is_most(most->second, failing.size()))
     return;
-  add_pattern(out, {"output", most->first}, {.failing = most->second},
-              fmt::format("{} of {} failing instances report `{}`", most->second, failing.size(),
-                          most->first));
+  const auto& [shape, is_of_sidecar] = most->first;
+  add_pattern(out, {"output", shape}, {.failing = most->second},
+              fmt::format("{} of {} {} report `{}`{}", most->second, failing.size(), noun, shape,
+                          is_of_sidecar ? " for their sidecar" : ""));
 }
 
 // Ascending; of those that the timeline has seen fail. One that started out critical has no time.
@@ -293,13 +311,14 @@ const TimelineEntry* change_before(std::int64_t onset, const FailureEvidence& ev
       return &entry;
     recent.push_back(&entry);
   }
-  const bool stands_out =
-      is_complete && recent.size() == 1 && onset - recent[0]->time() <= other_change_window.count();
+  const bool stands_out = is_complete && !evidence.kv_changes().meta().filtered() &&
+                          recent.size() == 1 &&
+                          onset - recent[0]->time() <= other_change_window.count();
   return stands_out ? recent[0] : nullptr;
 }
 
-void add_change(const instance_group& failing, bool has_healthy, const FailureEvidence& evidence,
-                FailurePatterns& out) {
+void add_change(const instance_group& failing, bool has_healthy, std::string_view noun,
+                const FailureEvidence& evidence, FailurePatterns& out) {
   const auto times = failure_times(failing, evidence.check_changes());
   if (times.empty() || (times.size() == 1 && has_healthy))
     return;
@@ -318,9 +337,9 @@ void add_change(const instance_group& failing, bool has_healthy, const FailureEv
       std::chrono::ceil<std::chrono::seconds>(std::chrono::nanoseconds(*first - change->time()));
   add_pattern(
       out, {"change", change->name()}, {.failing = count},
-      fmt::format("{} of {} failing instances failed after a change to {}, the first "
+      fmt::format("{} of {} {} failed after a change to {}, the first "
                   "within {} ({})",
-                  count, failing.size(),
+                  count, failing.size(), noun,
                   change->name().empty() ? "the KV store" : "`" + in_one_line(change->name()) + "`",
                   to_go_duration(delay), in_one_line(text)));
 }
@@ -344,9 +363,11 @@ FailurePatterns find_failure_patterns(const FailureEvidence& evidence) {
   }
   FailurePatterns out;
   out.set_changes_checked(evidence.has_check_changes() && evidence.has_kv_changes());
-  add_attributes(failing, healthy, "failing instances", out);
-  add_output(failing, out);
-  add_change(failing, !healthy.empty(), evidence, out);
+  const auto* noun =
+      on_failed_nodes.empty() ? "failing instances" : "failing instances on live nodes";
+  add_attributes(failing, healthy, noun, out);
+  add_output(failing, noun, out);
+  add_change(failing, !healthy.empty(), noun, evidence, out);
   add_attributes(on_failed_nodes, healthy, "instances on failed nodes", out);
   return out;
 }

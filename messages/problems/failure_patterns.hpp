@@ -1,7 +1,7 @@
 // Finds what a service's failing instances have in common. Pure.
 //
 // Invariant: every count is true of the instances that the caller may read, and failures that are
-// independent of the instances' attributes yield an attribute in at most 1 of 200 cases.
+// independent of the instances' attributes yield an attribute in at most 1 of 100 cases.
 #pragma once
 
 #include "messages/problems/failure_patterns.pb.h"

@@ -84,7 +84,7 @@ class pattern_reader {
  public:
   explicit pattern_reader(const api_client& client) : client_(client.quiet()) {}
 
-  std::string text_for(const messages::Problem& problem) {
+  std::string text_for(const messages::Problem& problem, bool with_datacenter) {
     if (has_failed_ || problem.services().empty() || problem.severity() == "maintenance" ||
         read_.size() >= explained_services_max)
       return {};
@@ -100,9 +100,10 @@ class pattern_reader {
     has_failed_ = !response;
     if (has_failed_)
       return {};
+    const auto subject = (with_datacenter ? problem.datacenter() + ": " : "") + service;
     std::string text;
     for (const auto& pattern : response->value.patterns())
-      text += labelled_line("  pattern", service + ": " + pattern.text());
+      text += labelled_line("  pattern", subject + ": " + pattern.text());
     return text;
   }
 
@@ -120,7 +121,7 @@ void show(const messages::ProblemList& list, bool shows_all, command_context& ct
   for (int i = 0; i < shown; ++i) {
     text += problem_text(list.problems(i), list.sources_size() > 1,
                          shows_all || i < detailed_by_default);
-    text += patterns.text_for(list.problems(i));
+    text += patterns.text_for(list.problems(i), list.sources_size() > 1);
   }
   if (const auto more = list.problems_size() - shown + list.omitted(); more > 0)
     text += fmt::format("and {} more\n", more);

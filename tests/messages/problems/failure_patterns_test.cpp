@@ -123,7 +123,23 @@ TEST(failure_patterns, is_silent_on_random_failures) {
     }
     spoke += web.said().empty() ? 0 : 1;
   }
+  RecordProperty("spoke", spoke);
   EXPECT_LE(spoke, seeds / 200);
+}
+
+TEST(failure_patterns, finds_a_clear_cause_in_a_small_service) {
+  fleet zones(12);
+  for (const int i : {0, 1, 6, 7})
+    zones.fail(i);
+  EXPECT_EQ(zones.said(),
+            texts{"4 of 4 failing instances are in zone `z0`; 0 of 8 healthy ones are"});
+  fleet versions(23);
+  for (const int i : {0, 9, 17}) {
+    (*versions.at(i).mutable_service()->mutable_meta())["version"] = "2.1";
+    versions.fail(i);
+  }
+  EXPECT_EQ(versions.said(),
+            texts{"3 of 3 failing instances have `version=2.1`; 0 of 20 healthy ones do"});
 }
 
 TEST(failure_patterns, is_silent_without_a_contrast) {
@@ -169,8 +185,9 @@ TEST(failure_patterns, keeps_dead_hosts_and_maintenance_apart) {
   }
   EXPECT_EQ(
       web.said(),
-      (texts{"10 of 10 failing instances have the tag `canary`; 0 of 60 healthy ones do",
-             "40 of 40 instances on failed nodes are in zone `z0`; 0 of 60 healthy ones are"}));
+      (texts{
+          "10 of 10 failing instances on live nodes have the tag `canary`; 0 of 60 healthy ones do",
+          "40 of 40 instances on failed nodes are in zone `z0`; 0 of 60 healthy ones are"}));
 }
 
 TEST(failure_patterns, counts_a_sidecar_with_its_instance) {
@@ -182,9 +199,11 @@ TEST(failure_patterns, counts_a_sidecar_with_its_instance) {
     proxy.mutable_service()->mutable_proxy()->set_destination_service_id(web.at(i).service().id());
     proxy.add_checks()->set_status("critical");
     proxy.mutable_checks(0)->set_service_id("sidecar");
+    proxy.mutable_checks(0)->set_output("refused");
   }
   EXPECT_EQ(web.said(),
-            texts{"10 of 10 failing instances have the tag `mesh`; 0 of 90 healthy ones do"});
+            (texts{"10 of 10 failing instances have the tag `mesh`; 0 of 90 healthy ones do",
+                   "10 of 10 failing instances report `refused` for their sidecar"}));
 }
 
 TEST(failure_patterns, compares_output_without_addresses_but_with_the_status) {
@@ -222,6 +241,9 @@ TEST(failure_patterns, names_an_unrelated_change_only_if_it_stands_out) {
   auto truncated = web;
   truncated.evidence.mutable_kv_changes()->set_last("1.1");
   EXPECT_EQ(truncated.said(), texts{});
+  auto partly_hidden = web;
+  partly_hidden.evidence.mutable_kv_changes()->mutable_meta()->set_filtered(true);
+  EXPECT_EQ(partly_hidden.said(), texts{});
   web.change("config/other", 500);
   EXPECT_EQ(web.said(), texts{});
 }

@@ -25,6 +25,10 @@ def test_the_patterns_come_and_go_and_follow_the_token():
         tab.click("History")
         tab.shows("History of config/web/pool")
 
+        tab.go("#/now")
+        tab.shows(TITLE, "web: " + VERSION_PATTERN.replace("`", ""))
+        tab.check_appearance("overview-patterns")
+
         tab.log_in(tab.token("web", 'service "web" { policy = "read" } node_prefix "" { policy = "read" }'))
         tab.go("#/service/web")
         tab.shows(VERSION_PATTERN.replace("`", ""))
@@ -33,3 +37,25 @@ def test_the_patterns_come_and_go_and_follow_the_token():
         tab.shows("59 of 60")
         tab.lacks(TITLE)
         assert tab.errors() == []
+
+
+def test_replaced_hosts_are_explained_and_follow_the_present_failures():
+    with tab_with_acls() as tab:
+
+        def register(node, alive="passing", ready="passing"):
+            checks = [
+                {"CheckID": "serfHealth", "Name": "Serf", "Status": alive},
+                {"CheckID": "ready", "Name": "ready", "ServiceID": "api", "Status": ready},
+            ]
+            body = {"Node": node, "Address": "10.0.0.1", "NodeMeta": {"zone": f"zone-{node}"}, "Service": {"Service": "api"}}
+            tab.api("catalog/register", {**body, "Checks": checks})
+
+        for node in "ab":
+            register(node)
+        register("a", alive="critical")
+        register("c")
+        register("b", ready="critical")
+        tab.open("#/service/api", "1 instance on a failed node has been replaced")
+        tab.until(lambda: [row.split("zone-")[1][0] for row in tab.rows()] == ["b", "a", "c"], "the live failure first")
+        tab.fill("Search", "zone-c")
+        tab.shows("Instances: 1 of 3")

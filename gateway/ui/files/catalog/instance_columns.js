@@ -1,7 +1,7 @@
 // The columns of the table of instances.
 import {button, h, link, quiet, status, user_text} from "../core/dom.js";
 import {by_text, rank} from "../core/health.js";
-import {natural} from "../core/instances.js";
+import {is_on_failed_node, natural} from "../core/instances.js";
 import {place} from "../core/route.js";
 import {ago} from "../core/times.js";
 import {metadata_reader} from "./where.js";
@@ -11,6 +11,9 @@ import {metadata_reader} from "./where.js";
 /** @typedef {(row: Row) => string | undefined} Reader */
 
 const characters_max = 36;
+
+/** Dead hosts, which may have been replaced long ago, follow the other failures. @param {Row} row */
+const health_rank = row => rank[row.status] + (is_on_failed_node(row) ? 0.5 : 0);
 
 /** Sorts the distinct values, of which there are often few. Rows without one come last. @param {Reader} text */
 function sort_by(text) {
@@ -73,12 +76,12 @@ export function instance_columns(rows, {metadata, is_imported, place_of, set_whe
     {
       key: "health",
       title: "Health",
-      width: "10.5rem",
+      width: "12rem",
       cell: row => [
         row.outdated ? status("unknown", `was ${row.status}`) : status(row.status),
         row.since && quiet(" ", ago(row.since)),
       ],
-      sort: (rows, sign) => rows.sort((a, b) => sign * (rank[a.status] - rank[b.status])),
+      sort: (rows, sign) => rows.sort((a, b) => sign * (health_rank(a) - health_rank(b))),
     },
     ...column(
       "node",

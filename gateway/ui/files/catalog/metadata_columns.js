@@ -25,7 +25,7 @@ function census(all) {
   return found;
 }
 
-/** Versions, and then keys that divide the instances into a few groups. @param {Row[]} rows */
+/** Versions, a zone in the nodes' metadata, and then keys that divide the instances into a few groups. @param {Row[]} rows */
 function useful(rows) {
   const found = census(rows.map(row => row.meta));
   const keys = [...found.keys()].sort();
@@ -36,7 +36,9 @@ function useful(rows) {
     return groups > 1 && groups <= limit;
   });
   const versions = keys.filter(key => version_key.test(key)).sort((a, b) => a.length - b.length);
-  return [...(found.has("version") ? ["version"] : []), ...versions, ...dividing].map(key => `meta:${key}`);
+  const own = (/** @type {string[]} */ names) => names.map(key => `meta:${key}`);
+  const zone = rows.some(row => row.node_meta.zone && !row.zone) ? ["node-meta:zone"] : [];
+  return [...own(found.has("version") ? ["version"] : []), ...own(versions), ...zone, ...own(dividing)];
 }
 
 export class MetadataColumns {

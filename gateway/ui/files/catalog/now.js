@@ -8,6 +8,7 @@ import {ago, at, since} from "../core/times.js";
 import {outage_card} from "../cluster/outage.js";
 import {cluster_cards} from "../cluster/summary.js";
 import {change_list} from "./changes.js";
+import {overview_patterns} from "./patterns.js";
 import {problems_path, summary_of} from "./problems.js";
 import {services_card} from "./service_summary.js";
 
@@ -90,6 +91,7 @@ export function open(here, frame) {
     draw();
   });
   const changes = h("div");
+  const patterns = overview_patterns(frame);
 
   function verdict() {
     if (frame.errors.length || cluster_status()?.error) return "Health is unknown: the problems could not be read.";
@@ -116,6 +118,7 @@ export function open(here, frame) {
   /** @param {import("./problems.js").ProblemList} body */
   function take(body) {
     found = body;
+    patterns.update(body.Problems.slice(0, shown_problems));
     // A problem that an incomplete list lacks may not have ended.
     const is_partial = body.Omitted > 0 || body.Problems.some(each => each.Kind === "unchecked");
     memory.present = memory.present.filter(row => !is_partial && row.status !== "unknown");
@@ -149,7 +152,7 @@ export function open(here, frame) {
       "div",
       {class: "overview"},
       outage_card(frame, false),
-      h("section", {}, head, sentence, list.whole),
+      h("section", {}, head, sentence, list.whole, patterns.element),
       h("div", {class: "columns"}, services_card(frame), h("div", {}, cluster_cards(frame))),
       summary_card("Latest changes", link(place("timeline"), "Full timeline"), changes),
     ),

@@ -63,6 +63,9 @@ export function health_of(checks) {
   return {status, checks: ids, check: first.Name, output: text.trim().slice(0, output_max).split("\n", 1)[0]};
 }
 
+/** @param {Health} health */
+export const is_on_failed_node = ({status, checks}) => status === "critical" && checks.includes("serfHealth");
+
 /** @param {string[]} words @param {import("./health.js").Check[]} checks */
 function searchable(words, checks) {
   for (const check of checks)
@@ -74,7 +77,7 @@ function searchable(words, checks) {
 function instance_row(entry) {
   const {Node: node, Service: service, Checks: checks} = entry;
   const [address, zone, tags, meta] = [address_of(entry), zone_of(entry), service.Tags || [], service.Meta || {}];
-  const pairs = Object.entries(meta).map(pair => pair.join("="));
+  const pairs = [meta, node.Meta || {}].flatMap(each => Object.entries(each)).map(pair => pair.join("="));
   return {
     key: key_of(entry),
     id: service.ID,
