@@ -25,7 +25,8 @@ function census(all) {
   return found;
 }
 
-/** Versions, a zone in the nodes' metadata, and then keys that divide the instances into a few groups. @param {Row[]} rows */
+/** Versions, the nodes' `zone`, and then keys that divide the instances into a few groups.
+ * @param {Row[]} rows */
 function useful(rows) {
   const found = census(rows.map(row => row.meta));
   const keys = [...found.keys()].sort();

@@ -112,10 +112,15 @@ export function overview_patterns(frame) {
     const firsts = causes.filter((each, i) => each.service !== causes[i - 1]?.service);
     redraw(element, panel(firsts.map(item)));
   });
+  let last = "";
   return {
     element,
     /** @param {import("./problems.js").Problem[]} problems */
     update(problems) {
+      // The list arrives every 2 s, mostly unchanged.
+      const now = JSON.stringify(problems.map(each => [each.ID, each.Impact, each.Detail]));
+      if (now === last) return;
+      last = now;
       const services = problems.flatMap(each => (each.Severity !== "maintenance" && each.Services?.[0]?.Name) || []);
       update([...new Set(services)].slice(0, overview_patterns_max));
     },
