@@ -10,6 +10,8 @@ import sys
 import tempfile
 from typing import Any
 
+from markdown_table import table
+
 HERE = pathlib.Path(__file__).resolve().parent
 PAGE = HERE.parent / "docs/reference/settings.md"
 COMMAND = "deploy/reference/settings.py build/deploy/agent/troupe"
@@ -22,7 +24,8 @@ INTRODUCTION = f"""# Settings
 Every key of the agent's [configuration files](../agent.md#configuration). `a.b` is the key `b` in the block `a`, and `a[]` is a block
 that can be repeated. A duration is a string such as `"1m30s"`. A secret can be
 [read from a file or an environment variable](../agent.md#secrets). "Reload" marks what a [reload](../agent.md#reload) applies; everything
-else needs a restart. The defaults are those without `-dev`. A blank default is empty.
+else needs a restart. The defaults are those without `-dev`. A blank default is empty. A row with several names describes
+each of those settings.
 
 `troupe validate -show-settings /etc/troupe` prints the values in effect for your configuration.
 """
@@ -129,7 +132,7 @@ class Reference:
                 parts.append(section(title, "The keys of each block. A reload applies them.", ["Key", "Type", "Description"], cells))
             else:
                 cells = [[f"`{key}`", self.kind(key), self.default(key), self.reloads(key), text] for key, text in rows]
-                parts.append(section(title, "", ["Setting", "Type", "Default", "Reload", "Description"], cells))
+                parts.append(section(title, "", ["Setting", "Type", "Default", "Reload", "Description"], folded(cells)))
         for alias, target in aliases:
             self.check_passes_on(alias, target)
         note = "The setting on the right takes precedence, and lists are combined. `acl_datacenter` also enables ACLs."
@@ -137,13 +140,30 @@ class Reference:
         parts.append(section("Other names", note, ["Setting", "Type", "Reload", "Stands for"], cells))
         note = "These are accepted so that Consul's files can be used unchanged. Most cause a warning when they are set."
         cells = [[f"`{key}`", self.kind(key), "yes" if self.client[key]["Effect"] == "none" else "", text] for key, text in without_effect]
-        parts.append(section("Settings without effect", note, ["Setting", "Type", "Warning", "Purpose in Consul"], cells))
+        parts.append(section("Settings without effect", note, ["Setting", "Type", "Warning", "Purpose in Consul"], folded(cells)))
         return "\n".join(parts)
 
 
+def folded(rows: list[list[str]]) -> list[list[str]]:
+    """Gives each description once. Its settings follow each other, and share a row if they differ only in name.
+
+    That applies to neighbors, and to the same key in several blocks. Other settings are equal only by chance.
+    """
+    families: dict[tuple[str, str], dict[tuple[str, ...], list[str]]] = {}
+    family = ("", "")
+    for name, *cells, description in rows:
+        if description != family[1]:
+            family = (name.rpartition(".")[2], description)
+        families.setdefault(family, {}).setdefault(tuple(cells), []).append(name)
+    return [
+        [", ".join(names), *cells, "The same." if number else description]
+        for (_, description), variants in families.items()
+        for number, (cells, names) in enumerate(variants.items())
+    ]
+
+
 def section(title: str, note: str, head: list[str], rows: list[list[str]]) -> str:
-    lines = ["| " + " | ".join(head) + " |", "|---" * len(head) + "|", *("| " + " | ".join(row) + " |" for row in rows)]
-    return "\n\n".join(filter(None, [f"## {title}", note, "\n".join(lines)])) + "\n"
+    return "\n\n".join(filter(None, [f"## {title}", note, table(head, rows)])) + "\n"
 
 
 def main() -> int:

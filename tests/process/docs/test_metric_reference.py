@@ -8,16 +8,25 @@ import sys
 import tomllib
 
 from support.agent import BINARY, wait_for
+from support.markdown import named_rows, sections
 from support.ports import free_port
 
 GENERATOR = pathlib.Path(__file__).resolve().parents[3] / "deploy/reference/metrics.py"
+sys.path.insert(0, str(GENERATOR.parent))
 generator = runpy.run_path(str(GENERATOR))
 TABLE = tomllib.loads(generator["TABLE"].read_text())
+ROWS = [each for text in sections(generator["OUTPUT"].read_text()).values() for each in named_rows(text)]
 
 
 def test_the_page_is_up_to_date():
     checked = subprocess.run([sys.executable, GENERATOR, BINARY, "--check"], capture_output=True, text=True)
     assert checked.returncode == 0, checked.stderr
+
+
+def test_each_metric_has_one_row_with_its_own_type_unit_and_labels():
+    metrics, described = generator["metrics_in_source"](), generator["described"](TABLE)
+    shown = [(name, row["Type"], row["Unit"], re.findall(r"\w+", row.get("Labels", ""))) for name, row in ROWS]
+    assert sorted(shown) == sorted((name, metrics[name].kind, unit, labels.split()) for name, (unit, labels, _) in described.items())
 
 
 def test_a_metric_that_only_one_side_has_is_an_error():
@@ -37,8 +46,7 @@ def test_an_agent_reports_the_documented_types_and_labels(agents):
         return "consul_mesh_proxy_config_current" in text and text
 
     text = wait_for(scrape, 60, what="the sidecar's metrics")
-    rows = re.findall(r"(?m)^\| `([\w.-]+)` \| (\w+) \| [^|]+ \| ([^|]*) \|", generator["OUTPUT"].read_text())
-    documented = {re.sub(r"\W", "_", name): (kind, set(re.findall(r"\w+", labels))) for name, kind, labels in rows}
+    documented = {re.sub(r"\W", "_", name): (row["Type"], set(re.findall(r"\w+", row.get("Labels", "")))) for name, row in ROWS}
     reported = dict(re.findall(r"(?m)^# TYPE (\w+) (\w+)", text))
     assert len(reported) > 80
     for name, kind in reported.items():

@@ -9,9 +9,11 @@ import sys
 import pytest
 
 from support.agent import BINARY
+from support.markdown import named_rows, sections
 
 GENERATOR = pathlib.Path(__file__).resolve().parents[3] / "deploy/reference/settings.py"
 AGENT = str(pathlib.Path(BINARY).resolve())
+sys.path.insert(0, str(GENERATOR.parent))
 spec = importlib.util.spec_from_file_location("settings_reference", GENERATOR)
 generator = importlib.util.module_from_spec(spec)
 spec.loader.exec_module(generator)
@@ -20,6 +22,23 @@ spec.loader.exec_module(generator)
 def test_the_page_is_up_to_date():
     done = subprocess.run([sys.executable, GENERATOR, AGENT, "--check"], capture_output=True, text=True, check=False)
     assert done.returncode == 0, done.stderr
+
+
+def test_each_setting_has_one_row_with_its_own_facts_although_rows_are_shared():
+    reference = generator.Reference(AGENT)
+    tables = [text for anchor, text in sections(generator.PAGE.read_text()).items() if not anchor.endswith("-definitions")]
+    rows = [each for text in tables for each in named_rows(text)]
+    assert sorted(key for key, _ in rows) == sorted(key for key in reference.client if key.split(".")[0] not in generator.DEFINITIONS)
+    for key, row in rows:
+        setting = reference.client[key]
+        assert row["Type"] == reference.kind(key), key
+        if "AliasOf" in setting:
+            assert (row["Reload"], row["Stands for"]) == (reference.reloads(key), f"`{setting['AliasOf']}`"), key
+        elif setting["Effect"] == "used":
+            wanted = reference.default(key), reference.reloads(key), reference.description(key)
+            assert (row.get("Default", ""), row.get("Reload", ""), row["Description"]) == wanted, key
+        else:
+            assert (row["Warning"] == "yes", row["Purpose in Consul"]) == (setting["Effect"] == "none", reference.description(key)), key
 
 
 @pytest.mark.parametrize(
