@@ -1,15 +1,20 @@
 #!/usr/bin/env python3
-"""Writes deploy/docs/reference/commands.md from the program's own help (`troupe help -format=json`)."""
+"""Writes deploy/docs/reference/commands.md from the program's own help (`troupe help -format=json`), with each option once."""
 
 import argparse
 import difflib
+import itertools
 import json
+import os
 import pathlib
 import re
 import subprocess
 import sys
-from collections.abc import Iterable
-from typing import Any
+from collections.abc import Iterable, Iterator
+from typing import Any, NamedTuple
+
+import settings
+from markdown_table import table
 
 PAGE = pathlib.Path(__file__).resolve().parents[1] / "docs" / "reference" / "commands.md"
 REGENERATE = "deploy/reference/commands.py build/deploy/agent/troupe"
@@ -18,6 +23,9 @@ INTRODUCTION = f"""# Command reference
 <!-- Generated from the program's help. To update it, run: {REGENERATE} -->
 
 `troupe COMMAND -h` and `man troupe` show the same text. The program also works under the name `consul`.
+
+An option that several commands share is described once. Each command lists its shared options, with links to their
+descriptions. A command without a usage line takes no arguments other than its options.
 
 Write options as `-name=value`, `-name value` or `--name=value`. A boolean option takes no value, or `=false`. An option with
 no stated default is off or unset. The exit code is 0 on success, 1 on an error and 127 for an unknown command, unless a
@@ -29,6 +37,10 @@ Options may follow arguments, up to a `--`. They must come first where an argume
 
 `troupe -autocomplete-install` sets up completion for bash, zsh and fish; `troupe -autocomplete-uninstall` removes it. Keys and
 services come from the agent, which has one second to respond. Only names of ASCII letters, digits and `-_./:=@+,` are offered."""
+
+SHARED = "Shared options"
+# An option of fewer commands reads better at the first of them, as with a pair of `create` and `update`.
+SHARED_FROM = 4
 
 Row = dict[str, Any]
 
@@ -48,57 +60,138 @@ def prose(text: str) -> str:
 
 
 def anchor(title: str) -> str:
-    return "#" + title.lower().replace(" ", "-")
+    return "#" + title.lower().replace(",", "").replace(" ", "-")
 
 
-def table(header: list[str], rows: Iterable[list[str]]) -> str:
-    lines = ["| " + " | ".join(cell.replace("|", "\\|") for cell in row) + " |" for row in rows]
-    return "\n".join(["| " + " | ".join(header) + " |", "|---" * len(header) + "|", *lines]) if lines else ""
+class Option(NamedTuple):
+    """A row of a table. Two commands share an option only if all of this is equal."""
+
+    name: str
+    takes_value: bool
+    default: str
+    description: str
 
 
-def option_row(flag: Row) -> list[str]:
-    description, _, default = flag["Description"].partition(" Default: ")
-    default = flag["Default"] or default.removesuffix(".")
-    name = f"`-{flag['Name']}{'=VALUE' if flag['TakesValue'] else ''}`"
-    return [name, f"`{default}`" if default and " " not in default else prose(default), prose(description)]
+def options_of(command: Row, section: str = "") -> list[Option]:
+    options = []
+    for flag in command["Flags"]:
+        if flag["Section"] == section:
+            description, _, default = flag["Description"].partition(" Default: ")
+            options.append(Option(flag["Name"], flag["TakesValue"], flag["Default"] or default.removesuffix("."), description))
+    return options
 
 
-def option_tables(command: Row, section: str) -> list[str]:
-    variables = [each for each in command["Environment"] if each["Section"] == section]
-    return [
-        table(["Option", "Default", "Description"], (option_row(flag) for flag in command["Flags"] if flag["Section"] == section)),
-        table(["Environment variable", "Description"], ([f"`{each['Name']}`", prose(each["Description"])] for each in variables)),
-    ]
+def without_markup(text: str) -> str:
+    return re.sub(r"\[(.*?)\]\(.*?\)", r"\1", text).replace("`", "")
 
 
-def shared_sections(command: Row) -> list[str]:
+def description_cell(description: str, declared: Row) -> str:
+    """Links to the settings reference where the agent's option would repeat it."""
+    own, _, key = description.removesuffix(".").rpartition(" Config key: ")
+    setting = declared.get(key, {})
+    repeated = without_markup(setting.get("Description", ""))
+    if not repeated or not own.startswith(repeated) or setting["Effect"] != "used":
+        return prose(description)
+    return f"Sets [`{key}`](settings.md{anchor(setting['Section'])}).{prose(own.removeprefix(repeated))}"
+
+
+def option_table(options: Iterable[Option], declared: Row) -> str:
+    rows = (
+        [
+            f"`-{name}{'=VALUE' if takes_value else ''}`",
+            f"`{default}`" if default and " " not in default else prose(default),
+            description_cell(description, declared),
+        ]
+        for name, takes_value, default, description in options
+    )
+    return table(["Option", "Default", "Description"], rows)
+
+
+def variable_table(command: Row, section: str = "") -> str:
+    rows = ([f"`{each['Name']}`", prose(each["Description"])] for each in command["Environment"] if each["Section"] == section)
+    return table(["Environment variable", "Description"], rows)
+
+
+def sections_of(command: Row) -> list[str]:
     return sorted({flag["Section"] for flag in command["Flags"]} - {""})
 
 
-def command_blocks(command: Row) -> list[str]:
+def group_title(names: list[str]) -> str:
+    """The heading of the options that these commands share."""
+    group = os.path.commonprefix([f"{name} " for name in names]).rpartition(" ")[0]
+    return f"Shared {group} options" if group else SHARED
+
+
+def homes_of(commands: list[Row]) -> dict[Option, str]:
+    """The heading under which each option stands: a shared table, or else the first command that takes it.
+
+    No heading has two options of one name, so a link leads to one meaning. The more common meaning gets the shared table.
+    """
+    takers: dict[Option, list[str]] = {}
+    for command in commands:
+        for option in options_of(command):
+            takers.setdefault(option, []).append(command["Name"])
+    homes, taken = {}, set()
+    for option, names in sorted(takers.items(), key=lambda each: -len(each[1])):
+        title = group_title(names)
+        homes[option] = title if len(names) >= SHARED_FROM and (title, option.name) not in taken else names[0]
+        taken.add((homes[option], option.name))
+    return homes
+
+
+def shared_line(command: Row, homes: dict[Option, str]) -> str:
+    links = [f"[`-{each.name}`]({anchor(homes[each])})" for each in options_of(command) if homes[each] != command["Name"]]
+    links += [f"[{section.removesuffix(' Options')}]({anchor(section)})" for section in sections_of(command)]
+    return f"Shared options: {', '.join(links)}." if links else ""
+
+
+def command_blocks(command: Row, homes: dict[Option, str], declared: Row) -> list[str]:
+    call = f"troupe {command['Name']}"
     return [
         f"## {command['Name']}",
-        f"Usage: `troupe {command['Name']} {command['Arguments']}".rstrip() + "`",
+        f"Usage: `{call} {command['Arguments']}`" if command["Arguments"] not in ("", "[options]") else "",
         prose(command["Description"]),
-        f"```sh\n{command['Examples']}\n```",
-        *option_tables(command, ""),
-        *(f"Accepts the [{section}]({anchor(section)})." for section in shared_sections(command)),
+        f"```sh\n{command['Examples']}\n```" if command["Examples"] != call else "",
+        option_table((each for each in options_of(command) if homes[each] == command["Name"]), declared),
+        shared_line(command, homes),
+        variable_table(command),
     ]
 
 
-def render(described: Row) -> str:
+def repeats_name(command: Row) -> bool:
+    """As "Show an ACL policy" does for `acl policy read`."""
+
+    def words(text: str) -> set[str]:
+        return {re.sub("(y|ies|s)$", "", word) for word in re.split("[ -]", text.lower().replace("show", "read"))}
+
+    return words(command["Synopsis"]) <= words(command["Name"]) | {"a", "an"}
+
+
+def index_rows(commands: list[Row]) -> Iterator[list[str]]:
+    """A group whose names say everything has one row."""
+    for group, grouped in itertools.groupby(commands, lambda each: each["Name"].rpartition(" ")[0]):
+        members = list(grouped)
+        if group and len(members) > 1 and all(map(repeats_name, members)):
+            yield [f"`{group}`", ", ".join(f"[`{each['Name'].split()[-1]}`]({anchor(each['Name'])})" for each in members)]
+        else:
+            yield from ([f"[`{each['Name']}`]({anchor(each['Name'])})", prose(each["Synopsis"])] for each in members)
+
+
+def render(described: Row, declared: Row) -> str:
     commands = described["Commands"]
-    index = ([f"[`{each['Name']}`]({anchor(each['Name'])})", prose(each["Synopsis"])] for each in commands)
-    blocks = [INTRODUCTION, table(["Command", "Purpose"], index)]
-    for section, command in {section: each for each in commands for section in shared_sections(each)}.items():
-        blocks += [f"## {section}", *option_tables(command, section)]
+    homes = homes_of(commands)
+    blocks = [INTRODUCTION, table(["Command", "Purpose or subcommands"], index_rows(commands))]
+    for section, command in {section: each for each in commands for section in sections_of(each)}.items():
+        blocks += [f"## {section}", option_table(options_of(command, section), declared), variable_table(command, section)]
+    for title in sorted(set(homes.values()) - {each["Name"] for each in commands}, key=lambda title: (title != SHARED, title)):
+        blocks += [f"## {title}", option_table(sorted(option for option, home in homes.items() if home == title), declared)]
     blocks += [
         "## Consul commands that are not implemented",
         "These commands and their subcommands print an explanation and exit with 1.",
         table(["Command", "Note"], ([f"`{each['Name']}`", prose(each["Description"])] for each in described["NotImplemented"])),
     ]
     for command in commands:
-        blocks += command_blocks(command)
+        blocks += command_blocks(command, homes, declared)
     return "\n\n".join(block for block in blocks if block) + "\n"
 
 
@@ -107,7 +200,8 @@ def main() -> int:
     parser.add_argument("agent", help="path of the troupe program")
     parser.add_argument("--check", action="store_true", help="write nothing; exit with 1 if the page is out of date")
     given = parser.parse_args()
-    expected = render(read_help(given.agent))
+    declared = settings.report(str(pathlib.Path(given.agent).resolve()), settings.MINIMAL)
+    expected = render(read_help(given.agent), declared)
     if not given.check:
         PAGE.write_text(expected)
         return 0
