@@ -24,13 +24,6 @@ def blocks(page, heading):
     return [re.sub(r"^ {4}", "", block, flags=re.M) for block in found]
 
 
-def agent_flags(page, heading, folder):
-    """The flags that the section's first block adds to an agent's configuration, with their files in `folder`."""
-    program, verb, config, *flags = blocks(page, heading)[0].split()
-    assert (program, verb, config) == ("troupe", "agent", "-config-dir=/etc/troupe")
-    return [flag.replace("=", f"={folder}/") for flag in flags]
-
-
 def run(block, replace=None, environment=None, cwd=None, check=True):
     """Runs a block in bash, with the page's example values replaced. Returns stdout and stderr together."""
     if replace:

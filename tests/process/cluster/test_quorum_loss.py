@@ -63,7 +63,7 @@ def test_one_crashed_survivor_is_inspected_exported_and_recovered(agents, tmp_pa
     ends = [[int(re.search(rf"Last {what}: +(\d+)", report)[1]) for what in ("term", "index")] for report in reports]
     assert ends[0] < ends[1]
     assert identity in reports[0] and "Complete:       yes" in reports[0] and node_id(ahead) in reports[0]
-    assert follow(REFERENCE, "Inspect a server", survivor, tmp_path) in reports[0]
+    assert runbook.run(f"troupe data-dir inspect {survivor.data_dir}") in reports[0]
     follow(REFERENCE, "Save its data", survivor, tmp_path)
     slip = command(survivor, "data-dir", "export", str(survivor.data_dir), str(survivor.data_dir / "cluster-id"))
     assert slip.returncode == 1 and "inside the data directory" in slip.stderr
@@ -74,7 +74,7 @@ def test_one_crashed_survivor_is_inspected_exported_and_recovered(agents, tmp_pa
     follow("recovery.md", "Recover one server", survivor, tmp_path)
     survivor.start()
     assert re.search(r"^s2 .* leader", follow(REFERENCE, "Recover without confirmation", survivor, tmp_path, block=1), re.M)
-    assert str(three.ports["server"]) in follow(REFERENCE, "Find a leader", survivor, tmp_path)
+    assert str(three.ports["server"]) in survivor.get("/v1/status/leader").text
     assert read_keys(survivor) == keys and cluster_id(survivor) == identity
     keys |= write_keys(three.client, ["after"])
 
@@ -207,13 +207,19 @@ def test_a_mistyped_directory_is_named_and_not_created(agents, tmp_path, words):
     assert not (tmp_path / "typo").exists()
 
 
-@pytest.mark.parametrize("block", [1, 2], ids=["command", "file"])
-def test_lost_tokens_are_replaced(agents, tmp_path, block):
+@pytest.mark.parametrize("reset_by", ["command", "file"])
+def test_lost_tokens_are_replaced(agents, tmp_path, reset_by):
     server = agents(config={"acl": {"enabled": True, "default_policy": "deny"}})
     wait_for(lambda: command(server, "acl", "bootstrap").returncode == 0, what="the first token")
     page, heading = REFERENCE, "No management token is left"
     assert str(server.ports["server"]) in follow(page, heading, server, tmp_path)
-    token = re.search(r"^SecretID: +(\S+)", follow(page, heading, server, tmp_path, block=block), re.M)[1]
+    if reset_by == "file":
+        index = re.search(r"reset index: (\d+)", command(server, "acl", "bootstrap").stderr)[1]
+        (server.data_dir / "acl-bootstrap-reset").write_text(f"{index}\n")
+        output = command(server, "acl", "bootstrap").stdout
+    else:
+        output = follow(page, heading, server, tmp_path, block=1)
+    token = re.search(r"^SecretID: +(\S+)", output, re.M)[1]
     as_manager = {"troupe acl": f"CONSUL_HTTP_TOKEN={token} troupe acl", "web-1": "n1"}
     assert "set successfully" in follow(page, "An agent's token was deleted", server, tmp_path, more=as_manager)
     created = server.get("/v1/acl/token/self", headers={"X-Consul-Token": (tmp_path / "agent.token").read_text().strip()})

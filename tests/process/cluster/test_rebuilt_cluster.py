@@ -4,7 +4,6 @@ import re
 
 import pytest
 
-from support import runbook
 from support.access import DENY, ROOT, ask, made, run, token_for
 from support.agent import wait_for
 from support.certificates import authority
@@ -54,9 +53,8 @@ def test_a_client_accepts_an_empty_cluster_once_it_is_adopted(agents):
     logs(client, "Agents refuse cluster")  # it has found its own cluster lost, and forwards operator requests
     assert client.get("/v1/kv/old").status == 500
     for _ in range(2):
-        runbook.run(
-            runbook.blocks("reference/recovery.md", "The steps of accept")[0], environment={"CONSUL_HTTP_ADDR": f"127.0.0.1:{client.port}"}
-        )
+        adopted = run(client, "operator cluster adopt", token="")
+        assert adopted.returncode == 0, adopted.stderr
         assert client.get("/v1/kv/?keys").json() == ["new"]
 
 

@@ -127,7 +127,7 @@ def test_a_copy_from_before_a_real_recovery_takes_no_data(agents, tmp_path):
     for server in lost:
         server.stop()
     for server in lost:
-        follow("reference/recovery.md", "Reset a server by hand", server, tmp_path)
+        subprocess.run("mkdir discarded && mv cluster-id log snapshots state* discarded/", shell=True, cwd=server.data_dir, check=True)
         started = server.log_text().count("agent running!")
         server.start(wait=False)
         wait_for(lambda server=server, started=started: server.log_text().count("agent running!") > started, what="the start")

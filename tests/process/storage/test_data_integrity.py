@@ -2,6 +2,7 @@
 
 import os
 import random
+import re
 import shutil
 
 import pytest
@@ -31,8 +32,8 @@ OFTEN_SNAPSHOTS = {"raft_snapshot_threshold": 20, "raft_snapshot_interval": "100
 SEED = int(os.environ.get("DAMAGE_SEED", "1"))
 
 
-def follow(heading, server, cwd, block=0):
-    text = runbook.blocks("reference/recovery.md", heading)[block]
+def follow(heading, server, cwd):
+    text = runbook.blocks("reference/recovery.md", heading)[0]
     return runbook.run(text, {"/var/lib/troupe": server.data_dir}, {"CONSUL_HTTP_ADDR": f"127.0.0.1:{server.port}"}, cwd)
 
 
@@ -181,7 +182,7 @@ def test_a_diverged_follower_and_then_a_diverged_leader_repair_themselves(agents
 # -- another cluster's history ------------------------------------------------------------------------
 
 
-def test_a_bootstrap_server_bootstraps_once_and_is_rejected_after_a_wipe(agents, tmp_path):
+def test_a_bootstrap_server_bootstraps_once_and_is_rejected_after_a_wipe(agents):
     ports = {"dns": -1, "grpc": -1, "grpc_tls": -1, "server": free_port(), "serf_lan": free_port(), "serf_wan": free_port()}
 
     def start(n, *flags):
@@ -218,8 +219,8 @@ def test_a_bootstrap_server_bootstraps_once_and_is_rejected_after_a_wipe(agents,
     problem(second, "cluster_conflict", Severity="critical")
     wait_for(lambda: "agent: raft_rejected: " in first.log_text(), seconds=30, what="the condition")
     wait_for(lambda: second.get("/v1/operator/autopilot/health").status == 429, seconds=30, what="an unhealthy cluster")
-    assert identity in follow("Check a replaced server", third, tmp_path, block=1)
-    assert identity not in follow("Check a replaced server", first, tmp_path, block=1)
+    shown = [re.search(r"cluster_id = (\S+)", command(each, "info").stdout)[1] for each in (third, first)]
+    assert identity in shown[0] and identity not in shown[1]
     keys |= write_keys(second, ["after"])
     assert read_keys(first, "stale") == foreign and read_keys(third) == keys
 
@@ -229,4 +230,5 @@ def test_a_bootstrap_server_bootstraps_once_and_is_rejected_after_a_wipe(agents,
     first.start(wait=False)
     wait_for_keys(first, keys)
     wait_until_healthy(second)
-    assert "Healthy:" in follow("Check a replaced server", first, tmp_path)
+    state = command(first, "operator", "autopilot", "state")
+    assert state.returncode == 0 and "Healthy:" in state.stdout

@@ -12,6 +12,11 @@ pytestmark = pytest.mark.safety
 
 REPLICATION = "22222222-2222-3333-4444-555555555555"
 
+# What `operator cluster accept` does, step by step.
+STATUS = "troupe operator replication status -datacenter=dc2"
+COPY_BACK = "troupe kv export -datacenter=dc2 config/ | troupe kv import -\ntroupe config copy -source=dc2"
+RESUME = "troupe operator replication resume -datacenter=dc2 -source=dc1"
+
 
 class Federation:
     def __init__(self, agents, directory):
@@ -46,8 +51,11 @@ class Federation:
         return [entry["Name"] for entry in entries] == list(names) and keys(self.secondary, "config/") == [f"config/{n}" for n in names]
 
     def step(self, heading, number=0, at=None, check=True, page="reference/recovery.md"):
+        return self.type(runbook.blocks(page, heading)[number], at, check)
+
+    def type(self, commands, at=None, check=True):
         return runbook.run(
-            runbook.blocks(page, heading)[number],
+            commands,
             replace={"10.1.0.1:8302": wan_address(self.secondary), "REPLICATION_SECRET": REPLICATION},
             environment={"CONSUL_HTTP_ADDR": f"127.0.0.1:{(at or self.primary).port}", "CONSUL_HTTP_TOKEN": ROOT},
             cwd=self.directory,
@@ -61,9 +69,9 @@ class Federation:
         assert ask(self.secondary, "GET", "/v1/acl/token/self", self.user["SecretID"]).status == 200
         rebuild(self.primary, *flags)
         self.wait_for_acls()
-        self.step("Start new servers", 1)
+        self.step("Start new servers")
         wait_for_state(self.secondary, "stopped")
-        assert "dc1 was rebuilt: its cluster ID changed" in self.step("Start new servers", 2)
+        assert "dc1 was rebuilt: its cluster ID changed" in self.type(STATUS, check=False)
         assert has_logged(self.secondary, '"troupe operator cluster accept" in dc1')
         assert gauge(self.secondary, "leader_replication_kv_stopped") == 1
 
@@ -75,7 +83,7 @@ class Federation:
 
     def verify(self, *names):
         wait_for_state(self.secondary, "ok")
-        self.step("Verify replication")
+        self.type(STATUS)
         self.write("resumed")
         wait_for(lambda: self.holds(*names, "resumed"), seconds=20, what="a new write")
         wait_for(lambda: trust_domain(self.secondary) == trust_domain(self.primary), what="one trust domain")
@@ -95,14 +103,14 @@ def test_with_a_snapshot(federation):
     assert run(federation.primary, "snapshot save", str(federation.directory / "dc1.snap")).returncode == 0
     federation.write("newer")
     wait_for(lambda: federation.holds("newer", "old"), what="a write after the snapshot")
-    federation.lose_and_rebuild(*runbook.agent_flags("reference/recovery.md", "Start new servers", federation.directory))
+    federation.lose_and_rebuild(f"-bootstrap-snapshot={federation.directory / 'dc1.snap'}")
 
     federation.wait_for_removals(acl=0, ca=0, config=1, kv=1)
-    refusal = federation.step("Resume with a snapshot", check=False)
+    refusal = federation.type(RESUME, check=False)
     assert 'kv config/: resuming removes 1 item from dc2\n    key "config/newer"\n' in refusal and "service-resolver/newer" in refusal
-    federation.step("Copy the replicas back")
+    federation.type(COPY_BACK)
     federation.wait_for_removals(acl=0, ca=0, config=0, kv=0)
-    federation.step("Resume with a snapshot")
+    federation.type(RESUME)
     federation.verify("newer", "old")
     assert trust_domain(federation.secondary) == domain
     assert ask(federation.secondary, "GET", "/v1/acl/token/self", federation.user["SecretID"]).status == 200
@@ -124,7 +132,8 @@ def test_one_command_copies_back_and_resumes(federation):
     federation.verify("newer", "old")
 
 
-def test_without_a_snapshot(federation):
+@pytest.mark.parametrize("way", ["manual", "step by step"])
+def test_without_a_snapshot(federation, way):
     secondary = federation.secondary
     domain = trust_domain(secondary)
     federation.lose_and_rebuild()
@@ -138,8 +147,11 @@ def test_without_a_snapshot(federation):
     assert federation.holds("old") and trust_domain(secondary) == domain
     assert ask(secondary, "GET", "/v1/acl/token/self", federation.user["SecretID"]).status == 200
 
-    federation.step("Copy the replicas back")
-    assert "resuming changes the trust domain" in federation.step("Resume without a snapshot", 2)
+    if way == "manual":
+        output = federation.step("Resume without a snapshot", 2)
+    else:
+        output = federation.type(f"{COPY_BACK}\ntroupe operator cluster adopt\n{STATUS} || true\n{RESUME} -force")
+    assert "resuming changes the trust domain" in output
     federation.verify("old")
     assert has_logged(secondary, f"the trust domain changed from {domain}")
     assert ask(secondary, "GET", "/v1/acl/token/self", federation.user["SecretID"]).status == 403
