@@ -56,7 +56,8 @@ def test_two_datacenters_without_tls_and_acls(reader):
 
 @pytest.mark.safety
 def test_two_datacenters_with_certificate_files(reader):
-    reader.follow("multi-datacenter.md", BY_FILES, *LOOKUPS, REPLICATION)
+    reader.follow("reference/federation.md", BY_FILES)
+    reader.follow("multi-datacenter.md", *LOOKUPS, REPLICATION)
     [replication] = runbook.blocks("acls.md", "Multiple datacenters")
     reader.type(f'{replication.strip()}  # => "Running": true', "10.1.0.1")
     assert_secured(reader.host("10.1.0.1"))
@@ -73,7 +74,7 @@ def reach_db_from_dc2(reader):
 @pytest.mark.long
 def test_secure_federation_then_the_mesh_then_quorum_loss(reader):
     reader.follow("production.md", skip=[PLAIN_CLUSTER])
-    reader.follow("multi-datacenter.md", skip=[BY_FILES, PLAIN_FEDERATION])
+    reader.follow("multi-datacenter.md", skip=[PLAIN_FEDERATION])
     reader.follow("mesh.md", MESH_CLUSTER)
     reach_db_from_dc2(reader)
     assert_secured(reader.host("10.0.0.9"))
