@@ -16,6 +16,7 @@
 #include "storage/assembly/tables.hpp"
 #include "storage/catalog/catalog_counts.hpp"
 #include "storage/catalog/entity_indexes.hpp"
+#include "storage/catalog/service_failover.hpp"
 #include "storage/cluster/history_rows.hpp"
 #include "storage/data_dir/checked_file.hpp"
 #include "storage/data_dir/damaged_files.hpp"
@@ -57,9 +58,14 @@ static_assert(log_entry_format == messages::configuration_format(messages::lates
 static_assert(state_format == state_format_at(messages::latest_feature_level));
 
 void use_feature_level(apply_context& batch, unsigned level) {
-  if (level > messages::compatible_feature_level &&
-      meta_number(batch.txn(), meta_rows::format) < state_format_at(level))
-    batch.txn().put<meta_table>(meta_rows::format, number_key(state_format_at(level)));
+  if (level <= messages::compatible_feature_level)
+    return;
+  const auto former = meta_number(batch.txn(), meta_rows::format);
+  if (former >= state_format_at(level))
+    return;
+  batch.txn().put<meta_table>(meta_rows::format, number_key(state_format_at(level)));
+  if (former < state_format_at(failover_meta_feature_level))
+    record_earlier_failovers(batch);
 }
 
 result<CommandResult> apply_configuration(apply_context& batch, const LogEntry& entry) {

@@ -23,7 +23,7 @@ namespace troupe::messages {
 //   9: Command.kv_apply, kv_tracking, kv_history_trim and author; the tables of KV history
 //  10: Command.kv_quota and its table; history leaves out the delete of a very large tree;
 //      Command.level_10_kv_apply and kv_resolve, and their tables; OIDC auth methods, policy
-//      templates and links to them; CaUpdate.pending_key
+//      templates and links to them; CaUpdate.pending_key; the service meta `failover`
 inline constexpr unsigned latest_feature_level =
     std::max({session_check_feature_level, kv_history_feature_level, quota_feature_level,
               kv_review_feature_level});

@@ -12,6 +12,7 @@
 #include "storage/archive/table_rows.hpp"
 #include "storage/assembly/tables.hpp"
 #include "storage/catalog/entity_indexes.hpp"
+#include "storage/catalog/service_failover.hpp"
 #include "storage/cluster/history_rows.hpp"
 #include "storage/consul_snapshot/convert.hpp"
 #include "storage/kv/kv_rows.hpp"
@@ -146,6 +147,7 @@ CommandResult finish_restore(apply_context& batch, const messages::RestoreFinish
   migrate(batch.txn());
   if (!is_catalog_counted(batch.txn()))  // an older version has saved it
     count_catalog(batch.txn());
+  record_earlier_failovers(batch);
   note_untracked_writes(batch.txn());
   forget_removals(batch, batch.log_index());
   record_kv_restore(batch, last.now_ns());

@@ -4,6 +4,7 @@
 #include "messages/catalog/session_checks.hpp"
 #include "storage/catalog/entity_indexes.hpp"
 #include "storage/catalog/mesh_gateways.hpp"
+#include "storage/catalog/service_failover.hpp"
 #include "storage/catalog/tables.hpp"
 #include "storage/catalog/virtual_ips.hpp"
 #include "storage/session/session_rows.hpp"
@@ -101,15 +102,6 @@ void retire_connect_target_if_unused(apply_context& batch, const NodeService& fo
     batch.drop_index(index_names::connect(target));
   if (!other || connect_target(*other) != target)
     batch.bump(index_names::connect_extinction);
-}
-
-void note_elsewhere(write_transaction& txn, const NodeService& row) {
-  const auto key = service_elsewhere_table::key(row.service());
-  const auto wanted = row.meta().find(elsewhere_meta);
-  if (wanted != row.meta().end())
-    txn.put<service_elsewhere_table>(key, wanted->second);
-  else
-    txn.erase<service_elsewhere_table>(key);
 }
 
 // Its instance may have another name by now.
@@ -222,7 +214,7 @@ void put_service(apply_context& batch, const NodeService& row) {
   else
     add_to_indexes(txn, row);
   txn.put<service_table>(key, row);
-  note_elsewhere(txn, row);
+  record_failover(txn, row);
   batch.counts().change_service(before ? &*before : nullptr, &row);
   note_tags(batch, before ? &*before : nullptr, &row);
   if (before) {

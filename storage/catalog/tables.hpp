@@ -153,7 +153,7 @@ struct virtual_ip_table {
   static std::string highest() { return composite_key({"h"}); }
 };
 
-// What a service says of other datacenters: the elsewhere_meta of its latest registration. It stays
+// What a service says of other datacenters: the failover_of() its latest registration. It stays
 // when the last instance goes, for that is when it matters.
 struct service_elsewhere_table {
   static constexpr const char* name = "services_elsewhere";
@@ -213,8 +213,6 @@ struct address_table {
   // Tables that have this row are of format 3. Unlike meta_table it travels with a saved state.
   static constexpr std::string_view format_3 = "format 3";
 };
-
-inline const std::string elsewhere_meta = "answered-elsewhere";
 
 using catalog_tables =
     table_list<node_table, node_id_table, service_table, service_by_name_table,

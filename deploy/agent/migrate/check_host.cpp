@@ -23,7 +23,7 @@
 #include "messages/config_entry/service_config_query.pb.h"
 #include "messages/mesh/intention.pb.h"
 #include "messages/network/host_port.hpp"
-#include "storage/catalog/tables.hpp"
+#include "storage/catalog/service_failover.hpp"
 
 namespace troupe::agent::migrate {
 
@@ -285,7 +285,7 @@ class host_check {
       add_failure("registrations", encoded.error(), other_host_remedy, subject);
     else if (service.kind() == "api-gateway")
       add_failure("registrations", rpc::unsupported("API gateways"), other_host_remedy, subject);
-    if (service.meta().contains(storage::elsewhere_meta))
+    if (storage::failover_of(service))
       found_.add({severity::warning, "failover",
                   "Failover by service meta has no effect until the servers run troupe.",
                   "Use a prepared query with Failover meanwhile."},

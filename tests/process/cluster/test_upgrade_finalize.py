@@ -10,6 +10,7 @@ from support.access import DENY, ROOT, ask, run, token_for
 from support.agent import wait_for
 from support.command import command
 from support.datacenter import datacenter, voters
+from support.sites import site, wan_address
 from support.upgrades import (
     FINALIZE,
     HISTORY_TABLES,
@@ -124,6 +125,39 @@ def test_quotas_wait_for_finalizing_after_0_13_0(agents, tmp_path):
     assert server.put("/v1/snapshot", with_quota).status == 200
     assert server.put("/v1/kv/level10/a").status == 413
     check_level_10_works(server)
+
+
+def test_the_meta_key_failover_waits_for_finalizing_and_then_needs_no_new_registration(agents, tmp_path):
+    server = server_on(agents, "release_0_13_0", tmp_path / "data")
+
+    other = site(agents, "dc2")
+    other.server("-retry-join-wan=" + wan_address(server))
+    names = ("new", "old", "withdrawn", "flag")
+    for name in names:
+        row = {"Node": "remote", "Address": "10.1.0.1", "Service": {"Service": name}}
+        wait_for(lambda row=row: server.put("/v1/catalog/register?dc=dc2", row).status == 200, what="a write to dc2")
+
+    def register(name, instance, **meta):
+        row = {"Node": "failing", "Address": "10.0.0.1", "Service": {"ID": instance, "Service": name, "Meta": meta}}
+        assert server.put("/v1/catalog/register", row | {"Check": {"Name": instance, "ServiceID": instance}}).status == 200
+
+    def failing_over():
+        return {name for name in names if server.get(f"/v1/health/service/{name}?passing").json()}
+
+    register("new", "new-1", failover="dc2")
+    register("old", "old-1", **{"answered-elsewhere": "dc2"})
+    register("withdrawn", "withdrawn-2", failover="dc2")
+    register("withdrawn", "withdrawn-1")
+    register("flag", "flag-1", failover="true")
+    assert failing_over() == {"old"}
+    assert level_and_rollback(server) == (9, "possible")
+    before = server.get("/v1/snapshot").body
+    assert server.put(FINALIZE).status == 200
+    assert failing_over() == {"old", "new"}
+    register("new", "new-1")
+    assert failing_over() == {"old"}
+    assert server.put("/v1/snapshot", before).status == 200
+    assert failing_over() == {"old", "new"}
 
 
 def test_kv_apply_works_before_finalizing_after_0_13_0(agents, tmp_path):

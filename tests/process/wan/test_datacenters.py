@@ -187,7 +187,8 @@ def test_names_lead_to_another_datacenter_by_its_wan_addresses(agents):
     assert look_up("web.service.dc1.consul")[0] == look_up("web.service.dc3.consul")[0] == "NXDOMAIN"
 
 
-def test_a_service_that_says_so_is_answered_by_the_nearest_datacenter(agents):
+@pytest.mark.parametrize("key", ["failover", "answered-elsewhere"])
+def test_a_service_that_says_so_is_answered_by_the_nearest_datacenter(agents, key):
     ports = ports_of_its_own()
     one, other = site(agents, "dc1"), site(agents, "dc2")
     one.server(config={"ports": ports})
@@ -211,9 +212,9 @@ def test_a_service_that_says_so_is_answered_by_the_nearest_datacenter(agents):
     register(there, "10.0.0.2", "passing")
     register(there, "10.0.0.2", "passing", name="db")
     register(here, "10.0.0.1", "critical", name="db")
-    register(here, "10.0.0.1", "passing", **{"answered-elsewhere": "nearest"})
+    register(here, "10.0.0.1", "passing", **{key: "nearest"})
     assert found(here) == found(client) == ["10.0.0.1"]
-    register(here, "10.0.0.1", "critical", **{"answered-elsewhere": "nearest"})
+    register(here, "10.0.0.1", "critical", **{key: "nearest"})
     for asked in (here, client):
         assert found(asked) == ["10.0.0.2"]
         assert found(asked, "?passing&dc=dc1") == found(asked, name="db") == []
@@ -226,9 +227,17 @@ def test_a_service_that_says_so_is_answered_by_the_nearest_datacenter(agents):
     answers = []
     waiting = threading.Thread(target=lambda: answers.append(found(here, f"?passing&index={index}&wait=60s")))
     waiting.start()
-    register(here, "10.0.0.1", "passing", **{"answered-elsewhere": "dc3, dc2"})
+    register(here, "10.0.0.1", "passing", **{key: "dc3, dc2"})
     waiting.join(20)
     assert answers == [["10.0.0.1"]]
+
+    # An application's own use of the word.
+    for meta in ({"failover": "true"}, {"failover": "false"}, {"failover": "dc2", "answered-elsewhere": ""}):
+        register(here, "10.0.0.1", "critical", **meta)
+        response = here.get("/v1/health/service/web?passing")
+        assert response.json() == [] and "x-troupe-failover-failed" not in response.headers
+    register(here, "10.0.0.1", "critical", **{"failover": "primary", "answered-elsewhere": "dc2"})
+    assert found(here) == ["10.0.0.2"]
 
 
 def test_a_gossip_key_goes_to_every_datacenter(agents):

@@ -17,6 +17,7 @@
 #include "messages/catalog/service_ports.hpp"
 #include "messages/network/host_port.hpp"
 #include "storage/assembly/tables.hpp"
+#include "storage/catalog/service_failover.hpp"
 
 namespace troupe::agent::migrate {
 
@@ -67,7 +68,7 @@ class catalog_export {
     if (service.has_proxy())
       drop_later_extensions(to_, *service.mutable_proxy()->mutable_envoy_extensions(), subject);
     add_to_node(service.node(), "Service", to_.encode(service, subject));
-    if (service.meta().contains(storage::elsewhere_meta))
+    if (storage::failover_of(service))
       to_.report_loss("Failover by service meta has no effect.", subject);
     const auto says = [&](const char* key, std::string_view text) {
       return service.meta().contains(key) && service.meta().at(key) == text;
