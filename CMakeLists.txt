@@ -1,5 +1,11 @@
 cmake_minimum_required(VERSION 3.25)
-project(troupe VERSION 0.14.0 LANGUAGES CXX)
+set(chart ${CMAKE_SOURCE_DIR}/deploy/helm/troupe/Chart.yaml)
+set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS ${chart})
+file(STRINGS ${chart} version REGEX "^version:")
+if(NOT version MATCHES " ([0-9]+\\.[0-9]+\\.[0-9]+)[ \r]*$")
+  message(FATAL_ERROR "The version in ${chart} must be MAJOR.MINOR.PATCH, but its line is: ${version}")
+endif()
+project(troupe VERSION ${CMAKE_MATCH_1} LANGUAGES CXX)
 
 set(CMAKE_CXX_STANDARD 20)
 set(CMAKE_CXX_STANDARD_REQUIRED ON)

@@ -11,6 +11,8 @@ add_custom_command(
   WORKING_DIRECTORY ${CMAKE_SOURCE_DIR} COMMENT protoc VERBATIM)
 add_custom_target(troupe_protoc DEPENDS protoc.stamp)
 
+file(CONFIGURE OUTPUT release_version.hpp CONTENT "#pragma once\n#define TROUPE_VERSION \"${PROJECT_VERSION}\"\n")
+
 include(oneof_visitor)
 troupe_oneof_visitor(messages/command kind)
 troupe_oneof_visitor(messages/config_entry/config_entry definition)

@@ -3,9 +3,11 @@
 
 #include <string_view>
 
+#include "messages/release_version.hpp"  // generated from deploy/helm/troupe/Chart.yaml
+
 namespace troupe::messages {
 
-inline constexpr std::string_view troupe_version = "0.14.0";
+inline constexpr std::string_view troupe_version = TROUPE_VERSION;
 
 // The latest_feature_level. Not a constant here, so that a new level recompiles few files.
 extern const unsigned log_vocabulary;

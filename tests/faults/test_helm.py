@@ -33,8 +33,8 @@ def test_install_upgrade_and_refused_values(kubernetes):  # noqa: F811
     release = Release(kubernetes, "objects")
     linted = release.helm("lint", "--strict", CHART)
     assert linted.returncode == 0, linted.stdout
-    version = re.search(r"project\(troupe VERSION (\S+)", (REPOSITORY / "CMakeLists.txt").read_text())[1]
-    assert f"\nversion: {version}\nappVersion: {version}\n" in (CHART / "Chart.yaml").read_text()
+    version = re.search(r"^troupe (\S+)", subprocess.check_output([BINARY, "version"], text=True), re.M)[1]
+    assert {f"version: {version}", f"appVersion: {version}"} <= set(release.helm("show", "chart", CHART).stdout.splitlines())
     release.refuses("replica", "server.replica=5")
     for value in [
         "server.resources.request.cpu=1",

@@ -1,6 +1,8 @@
 // What gets into the log can be applied by every server, and what is in it all the same ends none.
 #include "storage/log_command.hpp"
 
+#include <cstring>
+
 #include "messages/readable.hpp"
 #include "messages/version.hpp"
 #include "tests/storage/replica.hpp"
@@ -222,7 +224,9 @@ TEST(log_command, tables_keep_their_slots) {
 
 // A server finds out from the version which of them knows all that stands in the log.
 TEST(log_command, a_new_kind_or_verb_comes_with_a_new_version) {
-  EXPECT_EQ(m::troupe_version, "0.14.0");
+  const auto* first_with_these = "0.14.0";
+  EXPECT_GE(strverscmp(std::string(m::troupe_version).c_str(), first_with_these), 0);
+  EXPECT_EQ(m::log_vocabulary, 10U);
   EXPECT_EQ(m::Command::descriptor()->FindOneofByName("kind")->field_count(), 42);
   EXPECT_EQ(m::AclWrite::descriptor()->FindOneofByName("kind")->field_count(), 14);
   EXPECT_EQ(m::KvWrite::Verb_descriptor()->value_count(), 7);
