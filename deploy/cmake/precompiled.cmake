@@ -6,12 +6,13 @@ include(unity)
 set(base_headers
   <algorithm> <array> <charconv> <chrono> <cstdint> <cstring> <deque> <filesystem> <functional> <map>
   <memory> <optional> <random> <set> <span> <string> <string_view> <unordered_map> <utility> <variant> <vector>
-  <fmt/core.h> <google/protobuf/struct.pb.h> <google/protobuf/util/message_differencer.h> <messages/common.pb.h>)
+  <fmt/core.h> <google/protobuf/struct.pb.h> <google/protobuf/util/message_differencer.h> <messages/common.pb.h>
+  <messages/acl/acl.pb.h> <messages/agent/agent.pb.h> <messages/ca/enrollment.pb.h> <messages/catalog/catalog.pb.h>
+  <messages/catalog/overview.pb.h> <messages/catalog/timeline.pb.h> <messages/cluster/raft.pb.h> <messages/proposal.pb.h>)
 set(caf_headers ${base_headers}
   <caf/actor_clock.hpp> <caf/actor_system.hpp> <caf/replies_to.hpp> <caf/send.hpp> <caf/stateful_actor.hpp>
   <caf/typed_actor.hpp> <caf/typed_event_based_actor.hpp> <actors/runtime/protobuf_messages.hpp>
-  <caf/event_based_actor.hpp> <messages/acl/acl.pb.h> <messages/agent/agent.pb.h> <messages/ca/enrollment.pb.h>
-  <messages/cluster/raft.pb.h> <messages/proposal.pb.h>)
+  <caf/event_based_actor.hpp> <messages/change_set.pb.h> <messages/gossip/event.pb.h> <messages/gossip/gossip.pb.h>)
 
 # GCC 12 forgets that a header is the system's once it is precompiled, and warns of its own library.
 # In a group, a variable may shadow another file's private name, which is harmless.
@@ -57,7 +58,7 @@ function(troupe_precompile)
   troupe_precompiled_headers(base HEADERS ${base_headers})
   troupe_precompiled_headers(caf LINK CAF::core HEADERS ${caf_headers})
   if(TROUPE_TESTS)
-    troupe_precompiled_headers(sanitized LINK troupe_sanitizers HEADERS ${base_headers} <messages/catalog/catalog.pb.h>)
+    troupe_precompiled_headers(sanitized LINK troupe_sanitizers HEADERS ${base_headers})
     troupe_precompiled_headers(tests LINK CAF::core troupe_test_options
       HEADERS ${caf_headers} <gmock/gmock.h> <gtest/gtest.h>)
   endif()
