@@ -1,5 +1,6 @@
 import os
 import pathlib
+import shutil
 import subprocess
 import sys
 
@@ -14,11 +15,21 @@ BUILD = pathlib.Path(os.environ.get("BUILD_DIR") or ROOT / "build")
 
 
 @pytest.fixture(scope="session")
-def package(tmp_path_factory):
-    """As deploy/package makes it, of the build under test. tests/roots/test_first_run.py covers the optimized one."""
+def release(tmp_path_factory):
+    """The folder that deploy/release fills, of the build under test. tests/roots/test_first_run.py covers the optimized one."""
     os.environ.setdefault("DPKG_DEB_COMPRESSOR_LEVEL", "1")  # the default takes most of a minute
-    made = subprocess.run([ROOT / "deploy" / "package", "--quick", tmp_path_factory.mktemp("package")], check=True, stdout=subprocess.PIPE, text=True)
-    return pathlib.Path(made.stdout.splitlines()[-1])
+    folder = tmp_path_factory.mktemp("release") / "new folder"
+    subprocess.run([ROOT / "deploy" / "release", "--quick", folder], check=True)
+    return folder
+
+
+@pytest.fixture(scope="session")
+def package(release, tmp_path_factory):
+    """A copy with its symbol file, since tests write beside it."""
+    folder = tmp_path_factory.mktemp("package")
+    for file in [*release.glob("*.deb"), *release.glob("*.debug")]:
+        shutil.copy(file, folder)
+    return next(folder.glob("*.deb"))
 
 
 @pytest.fixture(scope="session")

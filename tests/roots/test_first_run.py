@@ -55,9 +55,10 @@ def test_first_run(root, capsys):
         print(f"build folder: {used_mib(root.file(f'{CHECKOUT}/build'))} MiB")
     assert_no_warnings(root, "build")
     # Before the example's tools are installed, which could hide a missing dependency.
-    package = root.run("deploy/package /tmp").splitlines()[-1]
-    main = root.run("nm /tmp/troupe_*.debug | grep ' T main$'").splitlines()[-1].split()[0]
-    assert re.search(r"main\.cpp:\d+", root.run(f"addr2line -ie /tmp/troupe_*.debug {main}")), "the symbol file has line tables"
+    root.run("deploy/release /tmp/release && cd /tmp/release && sha256sum -c SHA256SUMS")
+    package = root.run("ls /tmp/release/troupe_*.deb").splitlines()[-1]
+    main = root.run("nm /tmp/release/troupe_*.debug | grep ' T main$'").splitlines()[-1].split()[0]
+    assert re.search(r"main\.cpp:\d+", root.run(f"addr2line -ie /tmp/release/troupe_*.debug {main}")), "the symbol file has line tables"
 
     root.install("curl", "bind9-dnsutils")
     follow_example(root, example, "deploy/run", CHECKOUT, f"{CHECKOUT}/build/deploy/agent")
