@@ -15,6 +15,7 @@ import subprocess
 import tempfile
 
 from runner import sections
+from runner.duration import announcement
 from runner.jobs import say
 from runner.paths import AGENT, BUILD, CORES
 from runner.prerequisites import with_prerequisites
@@ -132,5 +133,6 @@ def main():
         parser.error("no section is left to run")
     if any(job.section == "consul" for job in jobs):
         os.environ["CONSUL"] = real_consul() or parser.error("the part `consul` needs CONSUL to name a Consul binary: see tests/README.md")
+    say(announcement(options, CORES))
     BUILD.mkdir(parents=True, exist_ok=True)
     return run(with_prerequisites(jobs, options.no_build), options.slots, options.strict)

@@ -2,13 +2,14 @@
 
 import os
 import pathlib
+import re
 import signal
 import subprocess
 import sys
 
 import pytest
 
-from runner import previous, sections
+from runner import main, previous, sections
 from runner.jobs import RETRIED_TESTS, Ctest, GoTest, Job, OfficialTests
 from runner.main import chosen_jobs, parse_options, real_consul
 from runner.paths import TESTS
@@ -254,6 +255,20 @@ def test_only_what_is_needed_is_built(monkeypatch, arguments, builds, strict):
 
 
 @pytest.mark.skipif(not isolated(), reason="no network namespaces here")
+@pytest.mark.parametrize("arguments", ["", "--ci", "--quick", "--no-build", "--only acl", "--release", "--release soak", "--sanitize"])
+def test_a_run_first_says_how_long_it_takes(monkeypatch, capsys, arguments):
+    said_before = []
+    monkeypatch.setattr(os, "environ", {**os.environ})
+    monkeypatch.setattr(sys, "argv", ["tests/run", *arguments.split()])
+    monkeypatch.setattr(main, "real_consul", lambda: "consul")
+    monkeypatch.setattr(main, "run", lambda *_: said_before.append(capsys.readouterr().out))
+    main.main()
+    [said] = said_before
+    assert re.match(r"On 2 cores this takes [a-z ]+\d+ (minutes|hours)", said)
+    assert ("tests/run --quick" in said) == (arguments != "--quick")
+    assert ("the first time" in said) == (arguments != "--no-build")
+
+
 def test_each_worker_has_a_network_of_its_own_with_only_loopback(suite, run, tmp_path):
     source = """
 import socket
