@@ -99,9 +99,9 @@ std::vector<command> cluster_commands() {
        accept_cluster},
       {"operator cluster adopt", "Make agents accept a rebuilt cluster",
        syntax::strict("[options]"),
-       "Agents that knew an earlier cluster treat a new one as an outage until it is restored from "
-       "a snapshot. This makes them accept it without one. It changes no data, so first write the "
-       "intentions, tokens and keys that applications need.",
+       "Agents that knew an earlier cluster refuse a new one if it may allow more access, or if "
+       "disposable_data is false. This makes them accept it without a restore. It changes no data, "
+       "so first write the intentions, tokens and keys that applications need.",
        "$0 operator cluster adopt", adopt_cluster},
       {"operator cluster discard", "Give up a second cluster in the gossip pool",
        syntax::strict("[options] CLUSTER"),
