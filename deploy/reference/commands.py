@@ -158,23 +158,14 @@ def command_blocks(command: Row, homes: dict[Option, str], declared: Row) -> lis
     ]
 
 
-def repeats_name(command: Row) -> bool:
-    """As "Show an ACL policy" does for `acl policy read`."""
-
-    def words(text: str) -> set[str]:
-        return {re.sub("(y|ies|s)$", "", word) for word in re.split("[ -]", text.lower().replace("show", "read"))}
-
-    return words(command["Synopsis"]) <= words(command["Name"]) | {"a", "an"}
-
-
 def index_rows(commands: list[Row]) -> Iterator[list[str]]:
-    """A group whose names say everything has one row."""
-    for group, grouped in itertools.groupby(commands, lambda each: each["Name"].rpartition(" ")[0]):
+    """A group has one row, since a subcommand's description says what its synopsis would."""
+    for group, grouped in itertools.groupby(commands, lambda each: each["Name"].split()[0]):
         members = list(grouped)
-        if group and len(members) > 1 and all(map(repeats_name, members)):
-            yield [f"`{group}`", ", ".join(f"[`{each['Name'].split()[-1]}`]({anchor(each['Name'])})" for each in members)]
+        if len(members) > 1:
+            yield [f"`{group}`", ", ".join(f"[`{each['Name'].removeprefix(f'{group} ')}`]({anchor(each['Name'])})" for each in members)]
         else:
-            yield from ([f"[`{each['Name']}`]({anchor(each['Name'])})", prose(each["Synopsis"])] for each in members)
+            yield [f"[`{members[0]['Name']}`]({anchor(members[0]['Name'])})", prose(members[0]["Synopsis"])]
 
 
 def render(described: Row, declared: Row) -> str:
