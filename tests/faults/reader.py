@@ -3,13 +3,16 @@
 Only fenced `sh` and `hcl` blocks count. An `hcl` block whose first line names a file is written to that file. A block's first
 line may name its hosts ("# On 10.0.0.2 and 10.0.0.3"); the default is 10.0.0.1. Each command must succeed at its first attempt,
 unless it ends with "# => TEXT": then it is repeated until it succeeds and prints TEXT, as a reader would wait for a cluster.
+A command that ends with "&" is a job, which runs until "kill %?TEXT" stops it, or "troupe leave" if it is the development server.
 """
 
+import contextlib
 import os
 import pathlib
 import re
 import shlex
 import shutil
+import signal
 import socket
 import subprocess
 import sys
@@ -93,7 +96,7 @@ class Host:
         self.port = "p" + address.replace(".", "-")
         switch.connect(self.port, self.network, address)
         self.network.run("ip", "route", "add", "10.0.0.0/8", "dev", "eth0")
-        self.processes, self.service = [], None
+        self.processes, self.jobs, self.service = [], {}, None
 
     def _shell(self, script):
         mounts = [f"mount --rbind /{each} {self.root}/real/{each} && mount --bind {self.root}/{each} /{each}" for each in REPLACED_FOLDERS]
@@ -113,6 +116,22 @@ class Host:
             process = subprocess.Popen(self._shell("exec " + command), stdout=log, stderr=log, env={**self.environment, **environment})
         self.processes.append(process)
         return process
+
+    def start_job(self, command):
+        self.jobs[self.spawn(command)] = command
+
+    def take_jobs(self, text):
+        """Those whose command contains the text. They are no longer expected to run."""
+        taken = [job for job, command in self.jobs.items() if text in command]
+        self.jobs = {job: command for job, command in self.jobs.items() if job not in taken}
+        return taken
+
+    def assert_jobs_are_well(self):
+        """Proxies and nginx keep running for some time without their port, and another program may respond in their place."""
+        taken = [line for line in self.log().splitlines() if "address already in use" in line.lower()]
+        assert not taken, taken[0]
+        ended = [command for job, command in self.jobs.items() if job.poll() is not None]
+        assert not ended, f"no longer running: {ended}"
 
     def export(self, command):
         names = re.findall(r" (\w+)=", re.sub(r"\$\(.*\)", "", command))
@@ -147,13 +166,24 @@ class Host:
             each.wait()
         kill_hosts(self.data, "/var/lib/troupe")
 
+    def close(self):
+        """Also ends what its programs have started, such as consul-template's nginx. All of that is in its network namespace."""
+        self.power_off()
+        own = os.readlink(self.network.path)
+        for entry in pathlib.Path("/proc").glob("[0-9]*"):
+            with contextlib.suppress(OSError):
+                if os.readlink(entry / "ns/net") == own:
+                    os.kill(int(entry.name), signal.SIGKILL)
+        self.network.close()
+
 
 class Reader:
     def __init__(self, directory):
         self.directory, self.switch = directory, namespaces.switch()
-        self.hosts, self.values = {}, {}
+        self.hosts, self.values, self.default_host = {}, {}, DEFAULT_HOST
 
-    def host(self, address=DEFAULT_HOST):
+    def host(self, address=None):
+        address = address or self.default_host
         if address not in self.hosts:
             self.hosts[address] = Host(self.switch, self.directory, address)
         return self.hosts[address]
@@ -167,19 +197,27 @@ class Reader:
         for language, text in blocks:
             first_line = text.partition("\n")[0]
             addresses = re.findall(r"\b10\.\d+\.\d+\.\d+", first_line) if first_line.startswith("#") else []
-            for address in addresses or [DEFAULT_HOST]:
+            for address in addresses or [None]:
                 if language == "sh":
                     self.type(text, address)
                 elif language == "hcl" and (file := re.match(r"# (\S+\.hcl)\b", first_line)):
                     host = self.host(address)
                     (host.home / file[1].replace("/etc/troupe", str(host.config))).write_text(self._filled(text, host))
 
-    def type(self, block, address=DEFAULT_HOST):
+    def type(self, block, address=None):
         host = self.host(address)
         for written, expected in commands(block):
             command = self._filled(written, host)
             if background := re.fullmatch(r"(.*) &(?: +#.*)?", command, re.S):
-                host.spawn(background[1])
+                host.start_job(background[1])
+            elif command.startswith("kill %?"):
+                [job] = host.take_jobs(command.removeprefix("kill %?"))
+                job.terminate()
+                job.wait(60)
+            elif command == "troupe leave":
+                self._run(host, command, expected)
+                for job in host.take_jobs("troupe agent -dev"):
+                    job.wait(60)
             elif command.startswith("export "):
                 host.export(command)
             elif command.startswith("systemctl "):
@@ -224,6 +262,5 @@ class Reader:
 
     def close(self):
         for each in self.hosts.values():
-            each.power_off()
-            each.network.close()
+            each.close()
         self.switch.close()

@@ -11,8 +11,8 @@ from support.agent import wait_for
 from support.ports import free_port
 
 DEPLOYER = """
-key_prefix "app/" { policy = "write" }
-service "web" { policy = "write" }
+key_prefix "shop/" { policy = "write" }
+service "shop" { policy = "write" }
 node_prefix "" { policy = "read" }
 """
 GIT = {f"GIT_{who}_{field}": value for who in ("AUTHOR", "COMMITTER") for field, value in (("NAME", "test"), ("EMAIL", "test@localhost"))}
@@ -29,10 +29,10 @@ def test_the_guide(agent, programs):
 
     def run(block, token=deployer, replace=None):
         environment = GIT | {"CONSUL_HTTP_ADDR": f"127.0.0.1:{agent.port}", "CONSUL_HTTP_TOKEN": token}
-        return runbook.run(block, {"8080": port} | (replace or {}), environment, renderer.home)
+        return runbook.run(block, {"8082": port} | (replace or {}), environment, renderer.home)
 
     def wait_for_health(status):
-        path = "/v1/health/checks/web"
+        path = "/v1/health/checks/shop"
         wait_for(lambda: [each["Status"] for each in ask(agent, "GET", path, ROOT).json()] == [status], SECONDS, what=f"{status} nginx")
 
     create, first_apply = guide("Apply a file")
@@ -43,8 +43,8 @@ def test_the_guide(agent, programs):
 
     template, start, register = guide("Render nginx's configuration")
     run(template)
-    words = shlex.split(start.replace("$PWD", str(renderer.home)).replace("exec nginx", f"exec {find('nginx')}"))
-    reader = token_for(agent, 'key_prefix "app/" { policy = "read" }')["SecretID"]
+    words = shlex.split(start.removesuffix(" &\n").replace("$PWD", str(renderer.home)).replace("exec nginx", f"exec {find('nginx')}"))
+    reader = token_for(agent, 'key_prefix "shop/" { policy = "read" }')["SecretID"]
     renderer.start(*words[1:], f"-consul-addr=127.0.0.1:{agent.port}", f"-consul-token={reader}")
     run(register)
     wait_for_health("passing")
@@ -55,9 +55,9 @@ def test_the_guide(agent, programs):
     run(typo)
     wait_for_health("critical")
     seen = run(look)
-    assert re.search(r"kv app/site/root: write .*by deploy.*passing -> critical", seen, re.S) and "First settings" in seen
+    assert re.search(r"kv shop/site/root: write .*by deploy.*passing -> critical", seen, re.S) and "First settings" in seen
     bad = re.search(r"^(\d+) .* write ", seen, re.M)[1]
-    assert '~ app/site/root: "html" -> "htlm"' in run(undo, replace={"=34": f"={bad}"})
+    assert '~ shop/site/root: "html" -> "htlm"' in run(undo, replace={"=34": f"={bad}"})
     wait_for_health("passing")
 
     (guarded,) = guide("Undo a bad change automatically")

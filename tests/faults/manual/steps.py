@@ -1,6 +1,7 @@
 """What the tests of several guides share."""
 
 from faults.reader import DOCS
+from support.envoy_mesh import ENVOY
 
 PLAIN_CLUSTER = "Without TLS and ACLs"
 MESH_CLUSTER = "On a cluster with ACLs"
@@ -37,6 +38,10 @@ def start_secured_cluster(reader):
     for address in ("10.0.0.4", "10.1.0.1"):
         reader.type("systemctl start troupe", address)
     reader.type("troupe members  # => 10.0.0.4\ntroupe catalog datacenters  # => dc2")
+
+
+def install_envoy(reader):
+    (reader.host().root / "bin" / "envoy").symlink_to(ENVOY)
 
 
 def self_signed(name, host):

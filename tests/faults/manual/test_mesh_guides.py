@@ -1,23 +1,17 @@
-"""The commands of the service mesh guides, as written."""
+"""The commands of the service mesh pages that test_guides_in_a_row.py leaves out, as written."""
 
 import re
 import textwrap
 
 import pytest
 
-from faults.manual.steps import MESH_CLUSTER, self_signed, start_with_acls
+from faults.manual.steps import install_envoy, self_signed, start_with_acls
 from faults.privileges import needs_root
 from faults.reader import DOCS, sections
 from support import runbook
-from support.envoy_mesh import ENVOY
 
 PROXY_REFERENCE = "reference/proxies.md"
 ENTRY_REFERENCE = "reference/config-entries.md"
-
-
-def test_two_services_in_the_mesh(reader, development_server):
-    reader.follow("mesh.md", skip=[MESH_CLUSTER])
-    reader.type(*runbook.blocks(PROXY_REFERENCE, "A proxy's configuration"))
 
 
 def test_hosted_sidecars_outlive_the_agent_until_they_are_stopped(reader):
@@ -37,10 +31,6 @@ def test_a_transparent_proxy(reader, development_server):
     reader.type("curl $(dig @127.0.0.1 -p 8600 +short db.virtual.consul)/v1/status/leader  # => 8300")
 
 
-def install_envoy(reader):
-    (reader.host().root / "bin" / "envoy").symlink_to(ENVOY)
-
-
 def register_mesh_services(reader):
     """Those of the mesh guide, without the proxy of `web` and without the intention."""
     (_, services), (_, steps) = sections("mesh.md")["Two services"]
@@ -48,44 +38,22 @@ def register_mesh_services(reader):
     reader.type(steps.partition("troupe connect proxy")[0])
 
 
-GATEWAY_IS_UP = "troupe catalog instances -service=mesh-gateway  # => passing"
-
-
 @pytest.mark.parametrize(
-    ("steps", "outcome"),
-    [
-        ([("proxies.md", "Run Envoy"), (PROXY_REFERENCE, "Starting Envoy")], GATEWAY_IS_UP),
-        ([("gateways.md", "Ingress gateways")], "curl 10.0.0.1:8443/ready  # => LIVE"),
-        ([("gateways.md", "Envoy as a mesh gateway")], GATEWAY_IS_UP),
-        ([("gateways.md", "Mesh gateways")], GATEWAY_IS_UP),
-        ([("proxies.md", "Run the built-in proxy")], "curl -I 127.0.0.1:9191 && curl -I 127.0.0.1:8181  # => 200 OK"),
-    ],
-    ids=["envoy", "ingress", "envoy-mesh-gateway", "built-in-mesh-gateway", "proxy"],
+    ("page", "heading"),
+    [(PROXY_REFERENCE, "Starting Envoy"), ("gateways.md", "Envoy as a mesh gateway"), ("gateways.md", "Mesh gateways")],
+    ids=["envoy", "envoy-mesh-gateway", "built-in-mesh-gateway"],
 )
-def test_proxies_for_the_services_of_the_mesh_guide(reader, development_server, steps, outcome):
+def test_gateways_for_the_services_of_the_mesh_guide(reader, development_server, page, heading):
     install_envoy(reader)
     register_mesh_services(reader)
-    for page, heading in steps:
-        reader.follow(page, heading)
-    reader.type(outcome)
+    reader.follow(page, heading)
+    reader.type("troupe catalog instances -service=mesh-gateway  # => passing")
     reader.follow("proxies.md", "A rejected configuration")
     assert all(process.poll() is None for process in reader.host().processes)
 
 
-BOOTSTRAP_ENTRIES = "Create entries when a cluster starts"
-
-
-def test_config_entries_and_intentions(reader, development_server):
-    reader.follow("traffic.md", skip=[BOOTSTRAP_ENTRIES])
-    reader.type("troupe config read -kind=service-defaults -name=db  # => 2000")
-    reader.follow("intentions.md")
-    command, _, output = sections("intentions.md")[""][1][1].partition("\n")
-    assert reader.host().run(command.removeprefix("$ ")) == (False, output)
-    reader.type(*runbook.blocks("intentions.md", "Moving to default deny"))
-
-
 def test_bootstrap_entries_make_a_new_cluster_deny(reader):
-    [(_, entries)] = sections("traffic.md")[BOOTSTRAP_ENTRIES]
+    [(_, entries)] = sections("traffic.md")["Create entries when a cluster starts"]
     (reader.host().config / "entries.hcl").write_text(entries)
     reader.type("troupe agent -dev -config-file=/etc/troupe/entries.hcl &\n! troupe intention check web db  # => Denied")
 
@@ -127,14 +95,6 @@ def test_traffic_is_redirected_in_another_namespace(reader, development_server):
     succeeded, rules = reader.host().run(f"mount -t tmpfs tmpfs /run\nip netns add web\n{redirect}ip netns exec web iptables-save")
     assert succeeded and all(rule in rules for rule in ("--uid-owner 4711", "--dport 22 -j RETURN", "--to-ports 15001")), rules
     assert "CONSUL" not in reader.host().run("iptables-save")[1]
-
-
-def test_a_terminating_gateway(reader, development_server):
-    install_envoy(reader)
-    register_mesh_services(reader)
-    reader.type("python3 -m http.server 5432 &", "10.0.0.7")
-    reader.follow("gateways.md", "Terminating gateways")
-    reader.type("troupe connect proxy -service=web -upstream=billing:8181 &\ncurl -I 127.0.0.1:8181  # => 200 OK")
 
 
 def test_an_api_gateway(reader):

@@ -1,9 +1,9 @@
-"""The commands of the README and the first guides, as written. faults/reader.py has the conventions."""
+"""The commands of the README, as written, and the reader itself. faults/reader.py has the conventions."""
 
 import pytest
 
 from faults.manual.steps import assert_not_run
-from faults.reader import ROOT, commands, sections
+from faults.reader import ROOT, commands
 
 
 def test_commands_that_other_tests_run_are_on_their_pages():
@@ -21,15 +21,6 @@ def test_a_block_is_split_into_commands_and_expected_output():
 def test_a_failing_command_fails_the_guide(reader, development_server, command):
     with pytest.raises(AssertionError):
         reader.type(command)
-
-
-def test_getting_started(reader):
-    reader.follow("getting-started.md")
-    [script] = [text for language, text in sections("getting-started.md")["Register a service"] if language == "python"]
-    (reader.host().home / "register.py").write_text(script)
-    has_library, _ = reader.host().run("python3 -c 'import consul'")
-    if has_library:
-        reader.type("python3 register.py")
 
 
 def test_the_readme(reader, development_server):
