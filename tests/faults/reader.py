@@ -3,7 +3,7 @@
 Only fenced `sh` and `hcl` blocks count. An `hcl` block whose first line names a file is written to that file. A block's first
 line may name its hosts ("# On 10.0.0.2 and 10.0.0.3"); the default is 10.0.0.1. Each command must succeed at its first attempt,
 unless it ends with "# => TEXT": then it is repeated until it succeeds and prints TEXT, as a reader would wait for a cluster.
-A command that ends with "&" is a job, which runs until "kill %?TEXT" stops it, or "troupe leave" if it is the development server.
+A command that ends with "&" is a job. "kill %?TEXT && wait %?TEXT" stops one, and "troupe leave" stops the development server.
 """
 
 import contextlib
@@ -210,8 +210,8 @@ class Reader:
             command = self._filled(written, host)
             if background := re.fullmatch(r"(.*) &(?: +#.*)?", command, re.S):
                 host.start_job(background[1])
-            elif command.startswith("kill %?"):
-                [job] = host.take_jobs(command.removeprefix("kill %?"))
+            elif stop := re.fullmatch(r"kill %\?(\S+) && wait %\?\1", command):
+                [job] = host.take_jobs(stop[1])
                 job.terminate()
                 job.wait(60)
             elif command == "troupe leave":
