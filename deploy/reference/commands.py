@@ -24,8 +24,8 @@ INTRODUCTION = f"""# Command reference
 
 `troupe COMMAND -h` and `man troupe` show the same text. The program also works under the name `consul`.
 
-An option that several commands share is described once. Each command lists its shared options, with links to their
-descriptions. A command without a usage line takes no arguments other than its options.
+Every command takes the [HTTP API options](#http-api-options), unless it says otherwise. It lists its other shared options with links to
+their descriptions. A command without a usage line takes no arguments other than its options.
 
 Write options as `-name=value`, `-name value` or `--name=value`. A boolean option takes no value, or `=false`. An option with
 no stated default is off or unset. The exit code is 0 on success, 1 on an error and 127 for an unknown command, unless a
@@ -39,6 +39,7 @@ Options may follow arguments, up to a `--`. They must come first where an argume
 services come from the agent, which has one second to respond. Only names of ASCII letters, digits and `-_./:=@+,` are offered."""
 
 SHARED = "Shared options"
+HTTP_API = "HTTP API Options"
 # An option of fewer commands reads better at the first of them, as with a pair of `create` and `update`.
 SHARED_FROM = 4
 
@@ -96,15 +97,12 @@ def description_cell(description: str, declared: Row) -> str:
 
 
 def option_table(options: Iterable[Option], declared: Row) -> str:
-    rows = (
-        [
-            f"`-{name}{'=VALUE' if takes_value else ''}`",
-            f"`{default}`" if default and " " not in default else prose(default),
-            description_cell(description, declared),
-        ]
-        for name, takes_value, default, description in options
-    )
-    return table(["Option", "Default", "Description"], rows)
+    """Options that differ only in name share a row."""
+    names: dict[tuple[str, str], list[str]] = {}
+    for name, takes_value, default, description in options:
+        cells = f"`{default}`" if default and " " not in default else prose(default), description_cell(description, declared)
+        names.setdefault(cells, []).append(f"`-{name}{'=VALUE' if takes_value else ''}`")
+    return table(["Option", "Default", "Description"], ([", ".join(each), *cells] for cells, each in names.items()))
 
 
 def variable_table(command: Row, section: str = "") -> str:
@@ -141,8 +139,12 @@ def homes_of(commands: list[Row]) -> dict[Option, str]:
 
 def shared_line(command: Row, homes: dict[Option, str]) -> str:
     links = [f"[`-{each.name}`]({anchor(homes[each])})" for each in options_of(command) if homes[each] != command["Name"]]
-    links += [f"[{section.removesuffix(' Options')}]({anchor(section)})" for section in sections_of(command)]
-    return f"Shared options: {', '.join(links)}." if links else ""
+    links += [f"[{section.removesuffix(' Options')}]({anchor(section)})" for section in sections_of(command) if section != HTTP_API]
+    sentences = [
+        f"Shared options: {', '.join(links)}." if links else "",
+        "" if HTTP_API in sections_of(command) else "No HTTP API options.",
+    ]
+    return " ".join(filter(None, sentences))
 
 
 def command_blocks(command: Row, homes: dict[Option, str], declared: Row) -> list[str]:

@@ -89,7 +89,7 @@ def default_jobs(slots):
         "section": "faults",
         "arguments": [TESTS / "faults"],
         "as_root": True,
-        "needs": (*PROGRAMS, "prepare kubernetes", "prepare oidc"),
+        "needs": (*PROGRAMS, "prepare kubernetes", "prepare oidc", "prepare plugged"),
     }
     process = {"section": "process", "arguments": [TESTS / "process"]}
     servers = ("prepare seaweedfs", "prepare kubernetes", "prepare oidc")

@@ -39,6 +39,8 @@ def as_in_help(row):
 def found_from(section, by_anchor):
     """The options and variables that a reader finds. A link with an option's name leads to that row, any other to all rows."""
     rows = list(named_rows(section))
+    if "No HTTP API options." not in section:
+        rows += named_rows(by_anchor["http-api-options"])
     for line in re.findall(r"(?m)^Shared options: .*", section):
         for label, anchor in re.findall(r"\[(.*?)\]\(#(.*?)\)", line):
             rows += [(name, row) for name, row in named_rows(by_anchor[anchor]) if label[0] != "`" or name.split("=")[0] == plain(label)]
@@ -82,7 +84,8 @@ def test_each_command_leads_to_exactly_its_options_and_variables(commands):
             ("acl role list", "-format=VALUE"),
         ),
         ("[`-format`](#acl-auth-method-delete)", "[`-format`](#shared-options)", ("logout", "-format=VALUE")),
-        (", [HTTP API](#http-api-options)", "", ("kv put", "CONSUL_HTTP_ADDR")),
+        ("## kv put\n", "## kv put\nNo HTTP API options.\n", ("kv put", "CONSUL_HTTP_ADDR")),
+        ("No HTTP API options.", "", ("keygen", "-token=VALUE")),
         ("| `-meta` |", "| `-meta` | Another meaning. |\n| `-meta` |", ("acl role list", "-meta")),
         ("Shared options: ", "Shared options: [`-exact`](#shared-kv-options), ", ("members", "-exact")),
         ("Sets [`serf_lan`]", "Sets [`serf_wan`]", ("agent", "-serf-lan-bind=VALUE")),
