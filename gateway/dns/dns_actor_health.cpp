@@ -17,6 +17,12 @@ actors::outcome_tracker& lookup_outcomes() {
   return tracker;
 }
 
+// It says nothing of local names, unless it keeps the DNS token from being resolved.
+bool is_remote_fault(const messages::failure& why) {
+  return (why.code == messages::errc::no_path || why.code == messages::errc::no_server) &&
+         why.reason != messages::error_reason::acl_unavailable;
+}
+
 }  // namespace
 
 void dns_health::on_rows(const asked_name& asked, bool is_empty, time_point now) {
@@ -53,7 +59,8 @@ void dns_health::on_failure(const asked_name& asked, const messages::failure& wh
                             .cause = messages::text_of(why),
                             .is_critical = true,
                             .caused_by = actors::server_outages()};
-  lookup_outcomes().on_failure({}, failing, now);
+  if (!is_remote_fault(why))
+    lookup_outcomes().on_failure({}, failing, now);
   if (asked.name.empty())
     return;
   failing.title = "Some DNS lookups on {node} keep failing";

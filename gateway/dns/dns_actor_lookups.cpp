@@ -85,6 +85,16 @@ bool may_lack_rows(const m::QueryMeta& meta) {
          !meta.gaps().unreachable().empty() || !meta.gaps().denied().empty();
 }
 
+m::failure missing_result(const m::QueryMeta& meta) {
+  if (meta.failover_failed())
+    return {m::errc::no_server,
+            "a service has no healthy instance, and a datacenter in its failover metadata or "
+            "prepared query is unknown or unreachable"};
+  if (may_lack_rows(meta))
+    return {m::errc::no_server, "no current result from another datacenter or a peer"};
+  return {m::errc::unavailable, "no current result"};
+}
+
 m::failure lookup_timeout() {
   return {m::errc::timed_out, "the lookup timed out"};
 }
@@ -450,7 +460,7 @@ void dns_lane::on_rows(const lookup& sent, shared_findings rows, const m::QueryM
     rows = is_usable ? std::make_shared<const findings>(as_stale(*rows, age)) : nullptr;
   }
   if (!rows)
-    return finish(sent.key, m::failure{m::errc::unavailable, "no current result"});
+    return finish(sent.key, missing_result(meta));
   finish(sent.key, std::move(rows));
 }
 

@@ -85,6 +85,21 @@ def test_lookups_that_keep_failing_count_but_bad_requests_do_not(agents):
     assert client.log_text().count("keep") == 2, "its start and its end"
 
 
+def test_a_mistyped_failover_datacenter_is_no_outage_of_an_agent_that_resolves_nothing_else(agents):
+    port = free_port()
+    server = site(agents, "dc1").server(f"-dns-port={port}")
+    api(server, "PUT", "agent/service/register", {"Name": "web", "Meta": {"failover": "dc22"}})
+    api(server, "PUT", "agent/service/maintenance/web?enable=true")
+    wait_for(lambda: dns.resolve(port, "web.service.consul").code == dns.SERVFAIL, what="the maintenance")
+
+    def dns_problems():
+        assert dns.resolve(port, "web.service.consul").code == dns.SERVFAIL
+        return [each for each in api(server, "GET", "status/problems")["Problems"] if each["Kind"] == "dns"]
+
+    [found] = wait_for(dns_problems, 30, 0.2)
+    assert found["Severity"] == "warning" and "failover metadata" in found["Detail"]
+
+
 @pytest.mark.long
 def test_a_reaped_service_stays_listed_until_it_returns_or_is_dismissed(agents):
     dc1 = site(agents, "dc1")
