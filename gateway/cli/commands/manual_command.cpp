@@ -47,7 +47,9 @@ int print_manual(command_context& ctx) {
     return *done;
   const std::string wanted = ctx.flags.rest().empty() ? "README" : ctx.flags.rest().front();
   const auto name = wanted.substr(0, wanted.find('#'));
-  const auto page = ui::find_manual_page(name.ends_with(".md") ? name : name + ".md").value_or("");
+  const auto file = name.ends_with(".md") ? name : name + ".md";
+  const auto page =
+      ui::find_manual_page(file).value_or(ui::find_manual_page("reference/" + file).value_or(""));
   const auto text =
       name == wanted ? std::string(page) : manual_section(page, wanted.substr(name.size() + 1));
   if (text.empty())

@@ -52,6 +52,8 @@ def test_every_page_of_a_next_step_is_built_in():
         assert run("manual", page).stdout.startswith("#"), page
     section = run("manual", "production#add-servers-and-clients").stdout
     assert "# On 10.0.0.2" in section and re.findall("^##+ (.*)", section, re.M) == ["Add servers and clients", "Join tokens"]
+    assert run("manual", "commands#kv-put").stdout == run("manual", "reference/commands#kv-put").stdout != ""
+    assert run("manual", "recovery").stdout.startswith("# Recovery\n"), "a guide comes before the reference of its name"
     for typo in ("statsu", "dns#none", "../../README.md"):
         assert (done := run("manual", typo)).returncode == 1 and typo in done.stderr
 
