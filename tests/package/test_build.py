@@ -4,10 +4,13 @@ import fcntl
 import os
 import pathlib
 import shutil
+import signal
 import subprocess
 import sys
 
 import pytest
+
+from support.agent import wait_for
 
 DEPLOY = pathlib.Path(__file__).resolve().parents[2] / "deploy"
 GIB = 1 << 30
@@ -125,6 +128,18 @@ def test_a_failed_step_is_explained_in_a_few_lines(checkout, step, message):
     output = checkout.run("deploy/build", 1)
     assert message in output and len(output.splitlines()) <= 16
     assert "\n500\n" in full_log(output)
+
+
+def test_an_interrupt_is_not_called_an_error(checkout):
+    checkout.write("step", "touch started; exec sleep 60")
+    pipes = {"stdout": subprocess.PIPE, "stderr": subprocess.STDOUT, "text": True}
+    # A shell cannot trap a signal that it inherits as ignored, as from a runner in the background.
+    command = ["env", "--default-signal=INT", "deploy/build"]
+    with subprocess.Popen(command, cwd=checkout.path, env=checkout.environment, start_new_session=True, **pipes) as build:
+        wait_for((checkout.path / "started").exists, 60, what="the build")
+        os.killpg(build.pid, signal.SIGINT)
+        output = build.communicate(timeout=60)[0]
+    assert build.returncode == -signal.SIGINT and "Interrupted" in output and "failed" not in output, output
 
 
 def test_a_warning_is_shown(checkout):

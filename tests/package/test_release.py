@@ -53,6 +53,7 @@ def test_the_files_are_of_one_version_and_build_and_have_checksums(release, vers
     assert elf_files(top) - {"troupe", "troupe.elf"} <= {name for row in rows.values() for name in row["files"].split()}
     assert rows["lmdb"]["version"] == output("dpkg-query", "--show", "--showformat=${source:Version}", "liblmdb0")
     assert (rows["lmdb"]["licence"], rows["openssl"]["licence"], rows["yaml"]["licence"]) == ("OLDAP-2.8", "Apache-2.0", "ISC")
+    assert f"xds-protos=={rows['xds-protos']['version']}\n" in (ROOT / "tests/clients/python/requirements.txt").read_text()
     assert sum(row["origin"] == "npm" for row in rows.values()) == (ROOT / "gateway/ui/vendor/NOTICES").read_text().count("\n== ")
 
 
@@ -86,6 +87,26 @@ def test_a_failed_build_leaves_no_file(tmp_path):
     failed = run(RELEASE, "--quick", tmp_path / "release", env={**os.environ, "JOBS": "none"})
     assert failed.returncode != 0 and "JOBS must be" in failed.stderr
     assert os.listdir(tmp_path / "release") == []
+
+
+@pytest.mark.parametrize(
+    ("line", "is_valid"),
+    [
+        ("version: &version 1.2.3\r", True),
+        ('version: &version "1.2.3"  # next', True),
+        ("version: 1.2.3", False),
+        ("version: &version v1.2.3", False),
+        ("version: &version 1.2", False),
+    ],
+)
+def test_the_build_reads_the_version_from_the_chart(tmp_path, line, is_valid):
+    start = (ROOT / "CMakeLists.txt").read_text().partition("LANGUAGES CXX)")[0]
+    (tmp_path / "CMakeLists.txt").write_text(start + 'LANGUAGES NONE)\nmessage("is ${PROJECT_VERSION}.")\n')
+    chart = tmp_path / "deploy/helm/troupe/Chart.yaml"
+    chart.parent.mkdir(parents=True)
+    chart.write_text(f"name: troupe\n{line}\nappVersion: *version\n")
+    done = run("cmake", "-G", "Ninja", "-S", tmp_path, "-B", tmp_path / "build")
+    assert (done.returncode == 0) == is_valid and ("is 1.2.3." if is_valid else "MAJOR.MINOR.PATCH") in done.stderr
 
 
 def test_a_library_of_unknown_licence_is_an_error(tmp_path):
