@@ -59,7 +59,7 @@ constexpr kind kinds[] = {
     {"ca_certificate", everyone, "No certificates are issued while it is invalid",
      "See recovery.md#expired-certificates.", 5s},
     {"upgrade", operators, "Some features of the new version are unavailable",
-     "Run `troupe operator upgrade status`, upgrade the remaining servers, then finalize."},
+     "Run `troupe operator upgrade status`, upgrade any older servers, then finalize."},
     {"state_size", operators, "At the limit, writes that add keys or catalog entries are refused",
      "Delete keys, erase a KV history with `troupe kv purge PREFIX`, or free or add disk space. "
      "See troubleshooting.md#a-disk-is-full."},

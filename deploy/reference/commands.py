@@ -39,6 +39,8 @@ Options may follow arguments, up to a `--`. They must come first where an argume
 services come from the agent, which has one second to respond. Only names of ASCII letters, digits and `-_./:=@+,` are offered."""
 
 SHARED = "Shared options"
+# For the other meanings of a name, such as -format.
+SHARED_TABLES = [SHARED, "More shared options", "Other shared options"]
 HTTP_API = "HTTP API Options"
 # An option of fewer commands reads better at the first of them, as with a pair of `create` and `update`.
 SHARED_FROM = 4
@@ -121,7 +123,7 @@ def group_title(names: list[str]) -> str:
 
 
 def homes_of(commands: list[Row]) -> dict[Option, str]:
-    """The heading under which each option stands: a shared table, or else the first command that takes it.
+    """The heading under which each option stands: a shared table, or else the first command of the one group that takes it.
 
     No heading has two options of one name, so a link leads to one meaning. The more common meaning gets the shared table.
     """
@@ -132,7 +134,10 @@ def homes_of(commands: list[Row]) -> dict[Option, str]:
     homes, taken = {}, set()
     for option, names in sorted(takers.items(), key=lambda each: -len(each[1])):
         title = group_title(names)
-        homes[option] = title if len(names) >= SHARED_FROM and (title, option.name) not in taken else names[0]
+        if title == SHARED:
+            homes[option] = next(each for each in SHARED_TABLES if (each, option.name) not in taken)
+        else:
+            homes[option] = title if len(names) >= SHARED_FROM and (title, option.name) not in taken else names[0]
         taken.add((homes[option], option.name))
     return homes
 
@@ -176,7 +181,9 @@ def render(described: Row, declared: Row) -> str:
     blocks = [INTRODUCTION, table(["Command", "Purpose or subcommands"], index_rows(commands))]
     for section, command in {section: each for each in commands for section in sections_of(each)}.items():
         blocks += [f"## {section}", option_table(options_of(command, section), declared), variable_table(command, section)]
-    for title in sorted(set(homes.values()) - {each["Name"] for each in commands}, key=lambda title: (title != SHARED, title)):
+    for title in sorted(
+        set(homes.values()) - {each["Name"] for each in commands}, key=lambda title: (title != SHARED, title not in SHARED_TABLES, title)
+    ):
         blocks += [f"## {title}", option_table(sorted(option for option, home in homes.items() if home == title), declared)]
     blocks += [
         "## Consul commands that are not implemented",

@@ -83,7 +83,7 @@ def test_each_command_leads_to_exactly_its_options_and_variables(commands):
             "| `json` | Output format: pretty or json. |",
             ("acl role list", "-format=VALUE"),
         ),
-        ("[`-format`](#acl-auth-method-delete)", "[`-format`](#shared-options)", ("logout", "-format=VALUE")),
+        ("[`-format`](#more-shared-options)", "[`-format`](#shared-options)", ("logout", "-format=VALUE")),
         ("## kv put\n", "## kv put\nNo HTTP API options.\n", ("kv put", "CONSUL_HTTP_ADDR")),
         ("No HTTP API options.", "", ("keygen", "-token=VALUE")),
         ("| `-meta` |", "| `-meta` | Another meaning. |\n| `-meta` |", ("acl role list", "-meta")),
