@@ -55,7 +55,7 @@ def preparations():
     return [
         step("install plugged packages", [TESTS / "plugged/install"], locks=("apt",)),
         step("install buildah", [DEPLOY_BUILD, "--with", "buildah", "--install-only"], locks=("apt",)),
-        step("prepare previous", ["python3", TESTS / "upgrade/old_release.py", list(RELEASES)[-1], TREE], needs=()),
+        step("prepare previous", [TESTS / "runner/prepare", "previous", list(RELEASES)[-1], TREE], needs=()),
         prepare("python"),
         prepare("js"),
         prepare("oidc"),
