@@ -34,10 +34,13 @@ def test_a_group_of_keycloak_becomes_a_team(agents, tmp_path):
     (home / "data/import").mkdir(parents=True)
     (home / "data/import/company-realm.json").write_text(json.dumps(realm(uris)))
     command = [home / "bin/kc.sh", "start-dev", "--import-realm", "--http-host=127.0.0.1", f"--http-port={port}"]
+    # kc.sh selects a garbage collector, and Java refuses a second one from the runner's options.
+    environment = os.environ | {"JAVA_TOOL_OPTIONS": "-XX:TieredStopAtLevel=1"}
     with contextlib.ExitStack() as stack:
-        keycloak = stack.enter_context(subprocess.Popen(command, start_new_session=True))
+        keycloak = stack.enter_context(subprocess.Popen(command, start_new_session=True, env=environment))
         stack.callback(os.killpg, keycloak.pid, signal.SIGKILL)
         wait_for(lambda: keycloak.poll() is not None or oidc.is_up(provider.url), 600, 1, "Keycloak")
+        assert keycloak.poll() is None, "Keycloak exited; see its output"
         made(server, "auth-method", **oidc.method_for(provider, OIDCScopes=["email"]))
         assert bind_groups(server, "sso").status == 200
         assert oidc.log_in(server, "alice")["TemplatedPolicies"] == [link("pay")]
