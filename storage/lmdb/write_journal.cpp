@@ -7,8 +7,8 @@
 
 namespace troupe::storage {
 
-void write_journal::table::trim(std::size_t bytes_max) {
-  while (bytes > bytes_max) {
+void write_journal::table::trim(std::size_t bytes_max, std::uint64_t moment_min) {
+  while (bytes > bytes_max || (bytes > 0 && writes->front().moment < moment_min)) {
     complete_after = std::max(complete_after, writes->front().moment);
     bytes -= sizeof(written_key) + writes->front().key.size();
     writes->pop_front();
@@ -62,8 +62,11 @@ std::optional<std::vector<std::string>> write_journal::keys(std::size_t slot,
 
 void write_journal::sweep() {
   const std::lock_guard lock(mutex_);
+  const auto moment_min = std::exchange(last_commit_at_sweep_, last_commit_);
   for (auto& one : tables_) {
-    if (!std::exchange(one.is_used, false)) {
+    if (std::exchange(one.is_used, false)) {
+      one.trim(SIZE_MAX, moment_min);
+    } else {
       one.trim(0);
       one.writes.reset();
     }

@@ -36,7 +36,8 @@ class write_journal {
   // Unset: unknown, or too many. A table is recorded only from the first call for it.
   std::optional<std::vector<std::string>> keys(std::size_t slot, std::string_view prefix,
                                                const journal_range& range);
-  // Stops recording the tables for which keys() was not called since the last sweep.
+  // Stops recording the tables for which keys() was not called since the last sweep, and drops the
+  // writes from before it: a reader that has called since then has seen them.
   void sweep();
 
   // The moment of the last transaction that has begun to commit.
@@ -54,12 +55,13 @@ class write_journal {
     std::size_t bytes = 0;
     bool is_used = false;
 
-    void trim(std::size_t bytes_max);
+    void trim(std::size_t bytes_max, std::uint64_t moment_min = 0);
   };
 
   std::atomic<std::uint64_t> last_commit_{0};
   std::mutex mutex_;
   std::vector<table> tables_;
+  std::uint64_t last_commit_at_sweep_ = 0;
 };
 
 }  // namespace troupe::storage

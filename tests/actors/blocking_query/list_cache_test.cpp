@@ -373,6 +373,24 @@ TEST_F(cached_lists, notice_a_write_that_has_left_the_journal) {
   EXPECT_EQ(evaluate(store_.read(), list, &cache).shared.size(), 2U);
 }
 
+TEST_F(cached_lists, in_use_outlast_the_sweeps_that_empty_the_journal) {
+  list_cache cache(process_cache_budget, 0);
+  auto& journal = store_.machine().state().journal();
+  const auto list = parse<m::KvList>("prefix: 'a' options { min_index: 1 }");
+  write("kv { entry { key: 'a0' } }");
+  const auto start = store_.read().moment();
+  const auto first_row = evaluate(store_.read(), list, &cache).shared.at(0);
+  for (std::size_t key = 1; key <= 3; ++key) {
+    write("kv { entry { key: 'a" + std::to_string(key) + "' } }");
+    write("kv { entry { key: 'b' } }");
+    journal.sweep();
+    const auto rows = evaluate(store_.read(), list, &cache).shared;
+    ASSERT_EQ(rows.size(), key + 1);
+    EXPECT_EQ(rows[0], first_row);
+  }
+  EXPECT_FALSE(journal.keys(storage::kv_table::slot, {}, {start, store_.read().moment()}));
+}
+
 TEST_F(cached_lists, notice_a_switch_to_the_other_tables) {
   list_cache cache;
   put_instances(60);
