@@ -239,6 +239,22 @@ def test_a_registration_that_the_servers_cannot_store_is_refused(client):
     assert client.api("GET", "agent/services") == {}
 
 
+def test_a_write_with_a_feature_level_is_refused_without_advice_to_finalize(client):
+    for method, path, feature in [
+        ("PUT", "kv-quota?prefix=a/&max-keys=5", "KV quotas"),
+        ("PUT", "kv-apply/revert?prefix=a/", "kv apply or rollback"),
+        ("DELETE", "kv-history/changes?key=a", "KV history"),
+    ]:
+        response = ask(client, method, f"/v1/{path}", ROOT)
+        assert (response.status, response.text) == (501, f"cannot use {feature}: the servers run Consul")
+
+
+def test_a_policy_that_troupe_would_take_for_a_template_reaches_consul(replay, client):
+    policy = {"Name": "literal", "Rules": 'key "${name}" { policy = "read" }'}
+    replay.overrides["ACL.PolicySet"] = lambda call: call.respond(pack(call.arguments["Policy"]))
+    assert client.api("PUT", "acl/policy", policy)["Rules"] == policy["Rules"]
+
+
 def test_a_query_that_the_server_does_not_block_waits_at_the_agent(replay, client):
     replay.overrides["Health.ServiceNodes"] = lambda call: call.respond(pack({"Index": 0, "Nodes": None}))
     began = time.monotonic()

@@ -16,6 +16,7 @@
 #include "actors/rpc/transport/consul_peers.hpp"
 #include "actors/rpc/transport/failures.hpp"
 #include "actors/rpc/transport/link_failure.hpp"
+#include "actors/rpc/transport/message_kinds.hpp"
 #include "actors/runtime/isolation.hpp"
 #include "actors/runtime/outside.hpp"
 #include "actors/telemetry/log.hpp"
@@ -149,7 +150,9 @@ class translator : public std::enable_shared_from_this<translator> {
         forget(found->second);
       return respond(sent.ticket(), std::string());
     }
-    const auto* type = find_request_type(std::string_view(sent.kind()));
+    // The name may include a feature level. The request table decides what Consul can do.
+    const auto* kind = link::find_kind(sent.kind());
+    const auto* type = kind == nullptr ? nullptr : find_request_type(std::string_view(kind->name));
     if (type == nullptr || sent.for_raft_peer())
       return respond(sent.ticket(), unsupported(sent.kind()));
     std::unique_ptr<Message> message(type->is.request->New());

@@ -286,7 +286,9 @@ void peer_link::on_answer(const m::LinkAnswer& answer) {
 void peer_link::respond(held_request& held, const m::LinkAnswer& answer) {
   if (answer.has_failure()) {
     const auto why = decode_failure(answer.failure());
-    const bool is_older = held.names_feature_level && why.code == messages::errc::unknown_request;
+    // A refusal with a reason, such as that the servers run Consul, has another remedy.
+    const bool is_older = held.names_feature_level && why.code == messages::errc::unknown_request &&
+                          why.reason == messages::error_reason::none;
     return held.promise.deliver(to_caf(is_older ? messages::needs_finalized_upgrade() : why));
   }
   caf::message content;
