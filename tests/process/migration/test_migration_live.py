@@ -344,7 +344,9 @@ def test_only_a_troupe_client_can_use_the_other_programs_servers(hosts, tmp_path
 def test_a_rehearsal_with_the_production_configuration_leaves_consul_alone(hosts, tmp_path):
     consul = hosts("s1", {"server": True, "bootstrap": True})
     consul.run(CONSUL)
-    eventually(lambda: consul.put("/v1/kv/a", "1").status == 200 and consul.get("/v1/catalog/nodes").json(), "a write")
+    eventually(lambda: consul.put("/v1/kv/a", "1").status == 200, "a write")
+    # The leader registers the node without them. Added after the snapshot, they would be a difference for `verify`.
+    eventually(lambda: any(node["TaggedAddresses"] for node in consul.get("/v1/catalog/nodes").json()), "the node's tagged addresses")
     consul.cli(CONSUL, "", "snapshot", "save", tmp_path / "consul.snap")
     spare = hosts("spare", {"server": True, "bootstrap_expect": 1, "retry_join": [f"{HOST}:{consul.ports['serf_lan']}"]})
     spare.run(BINARY, f"-drill={tmp_path / 'consul.snap'}", f"-http-port={spare.ports['http']}", "-dns-port=-1")
