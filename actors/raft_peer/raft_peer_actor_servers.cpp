@@ -124,6 +124,9 @@ std::optional<messages::result<m::RaftServersChanged>> raft_peer_state::outcome_
                                                  there->address() == wanted.server.address();
   const bool is_finalized = core_->configuration().feature_level() >= wanted.finalizes;
   if (is_committed && (wanted.finalizes != 0 ? is_finalized : is_as_wanted)) {
+    // Finalizing also changes the state, and the caller's next read must see that.
+    if (wanted.finalizes != 0 && applied_ < core_->configuration_index() && now() < wanted.deadline)
+      return std::nullopt;
     m::RaftServersChanged changed;
     changed.set_configuration_index(core_->configuration_index().value);
     return changed;

@@ -36,10 +36,10 @@ pytestmark = pytest.mark.safety
 RELEASES = pathlib.Path(__file__).resolve().parents[2] / "data" / "releases"
 
 
-def server_on(agents, archive, folder):
+def server_on(agents, archive, folder, **more):
     with tarfile.open(RELEASES / f"{archive}.tar.gz") as stored:
         stored.extractall(folder)
-    return agents(data_dir=folder)
+    return agents(data_dir=folder, **more)
 
 
 @pytest.fixture
