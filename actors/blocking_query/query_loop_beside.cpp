@@ -62,7 +62,8 @@ void query_loop::beside::run(const storage::environment& state) {
   found_at = one->run(*txn);
   is_due = is_due || one->is_urgent();
   broken = txn->failed();
-  if (deadline.has_stopped() && !one->given_up)
+  // One match may run so far past the deadline that the caller has given up as well.
+  if (deadline.has_stopped() && filter_deadline::clock::now() >= filter_until)
     broken = filter_timed_out();
   if (!one->given_up && !broken)
     one->write_beside(*txn);

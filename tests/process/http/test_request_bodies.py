@@ -199,3 +199,14 @@ def test_a_slow_filter_stops_at_its_deadline_and_when_its_client_is_gone():
         wait_for(lambda: reached(made)["filter_timeout"] == 2, what="both counts")
         wait_until_idle()
         assert len(made.get(filtered("/v1/agent/checks", "Name == c")).json()) == len(checks)
+
+
+def test_a_filter_timeout_is_counted_even_if_the_request_times_out_first():
+    # A single match cannot be interrupted, and these take longer than the margin between the two deadlines.
+    slow = " or ".join(f"Notes matches `a[ab]{{{900 + n}}}c`" for n in range(40))
+    notes = "".join(random.Random(1).choices("ab", k=150_000))
+    checks = [{"id": f"c{n}", "name": "c", "notes": notes, "ttl": "1h"} for n in range(20)]
+    with observed_agent(checks=checks, performance={"rpc_hold_timeout": "5s"}) as made:
+        wait_for(lambda: len(made.get("/v1/health/state/any").json()) > len(checks), seconds=30)
+        assert made.get(filtered("/v1/health/state/any", slow)).status == 500
+        wait_for(lambda: reached(made).get("filter_timeout") == 1, seconds=60, what="the count")
