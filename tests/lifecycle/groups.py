@@ -95,8 +95,9 @@ class StatusWatch(Traffic):
                 continue
             self.watched.add(host)
             if status["Status"] == "critical":
-                titles = [each["Title"] for each in status["Problems"] if each["Severity"] == "critical"]
-                self.breaches.add(f"the status is critical: {'; '.join(titles)}")
+                critical = [each for each in status["Problems"] if each["Severity"] == "critical"]
+                causes = "; ".join(f"{each['Title']} since {each.get('Since')}: {each.get('Detail')}" for each in critical)
+                self.breaches.add(f"the status at {host.name} is critical: {causes}")
 
 
 class Datacenter(Life):
