@@ -47,18 +47,10 @@ std::chrono::milliseconds age_at_start(const raft_storage& opened) {
 
 // Applies what is known to be committed, and tells Raft where that leaves the state.
 messages::result<void> recover_state(raft_settings& settings) {
-  auto& machine = *settings.storage.machine;
+  if (auto replayed = replay_committed(settings.storage); !replayed)
+    return replayed;
+  const auto& machine = *settings.storage.machine;
   const auto& log = settings.storage.log->view();
-  const auto replay = [&] { return machine.replay(log, machine.planned_replay().committed); };
-  auto replayed = replay();
-  // These entries may have used the reserve before. Beyond it, an error is better than a hang.
-  for (auto& reserve = storage::process_disk_reserve();
-       !replayed && replayed.error().reason == messages::error_reason::disk_full &&
-       reserve.held() > 0 && reserve.make_room();)
-    replayed = replay();
-  if (!replayed)
-    return with_detail(replayed.error(), "failed to apply the Raft log: " +
-                                             storage::remedy_while_running(replayed.error()));
   auto& options = settings.options;
   options.applied_index = machine.applied().index;
   options.had_other_voters = settings.identity.has_other_voters;
@@ -113,6 +105,22 @@ messages::result<raft_storage> open_raft_storage(const storage::data_directory& 
   if (!machine)
     return machine.error();
   return raft_storage{std::move(*log), std::move(*machine)};
+}
+
+messages::result<void> replay_committed(const raft_storage& opened) {
+  auto& machine = *opened.machine;
+  const auto& log = opened.log->view();
+  const auto replay = [&] { return machine.replay(log, machine.planned_replay().committed); };
+  auto replayed = replay();
+  // These entries may have used the reserve before. Beyond it, an error is better than a hang.
+  for (auto& reserve = storage::process_disk_reserve();
+       !replayed && replayed.error().reason == messages::error_reason::disk_full &&
+       reserve.held() > 0 && reserve.make_room();)
+    replayed = replay();
+  if (!replayed)
+    return with_detail(replayed.error(), "failed to apply the Raft log: " +
+                                             storage::remedy_while_running(replayed.error()));
+  return {};
 }
 
 messages::result<raft_group> start(const node_context& node, raft_settings settings) {

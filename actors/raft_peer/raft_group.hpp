@@ -35,6 +35,10 @@ struct raft_storage {
 messages::result<raft_storage> open_raft_storage(
     const storage::data_directory& directory, const storage::state_machine_options& options = {});
 
+// Applies the entries up to the commit mark. start() does so too; call this to read the state
+// before then.
+messages::result<void> replay_committed(const raft_storage& opened);
+
 // The threads of the write path: raft_peer, log_writer, state_machine, and the session keeper that
 // locks pass first.
 struct raft_threads : handoff_pool {

@@ -133,6 +133,10 @@ result<void> node::parts::start(callbacks tell) {
     return loaded;
   if (auto ruled = security.start_access(); !ruled)
     return ruled;
+  // A server's first gossip tags come from its state, which a crash has set back to a snapshot.
+  if (auto replayed = config.server ? actors::raft::replay_committed(data.storage) : result<void>();
+      !replayed)
+    return replayed;
   host.start(config);
   fill_context();
   api.open_grpc();
