@@ -282,6 +282,8 @@ def test_a_new_cluster_has_it_on_unless_an_agent_turns_it_off(agents):
     autopilot = api(server, "GET", "operator/autopilot/configuration")
     assert not [key for key in autopilot if "exclude" in key.lower()]
     api(server, "PUT", "operator/autopilot/configuration", autopilot | {"MaxTrailingLogs": 300})
+    # Members are saved after 500 ms. Without any, the server would rejoin only at a client's next push/pull.
+    wait_for(lambda: "alive: a " in (server.data_dir / "serf/local.snapshot").read_text(), what="a saved member")
     server.kill()
     server.start()
     expect_observers(server, *"sab")
