@@ -8,8 +8,10 @@ import time
 import pytest
 
 from support.agent import BINARY, wait_for
+from support.sanitizers import SANITIZER
 
 BENCH = pathlib.Path(__file__).resolve().parents[3] / "bench"
+SANITIZER_WAKEUPS = 10 if SANITIZER == "thread" else 0  # a second, of TSan's own thread
 
 
 @pytest.fixture(scope="module")
@@ -34,7 +36,7 @@ def cluster(harness, tmp_path_factory):
 
 
 def expect_a_quiet_window(harness, cluster, most):
-    samples = []
+    samples, most = [], most + SANITIZER_WAKEUPS
 
     def has_had_a_quiet_window():
         samples.append((time.monotonic(), harness.agents.wakeups(cluster.client().process)))

@@ -102,6 +102,7 @@ def test_a_failed_filter_keeps_the_older_file(source, tmp_path, command, error):
     assert os.listdir(tmp_path) == ["a.snap"] and (tmp_path / "a.snap").read_text() == "older"
 
 
+@pytest.mark.no_sanitizer("TSan hides the error of a failed exec", only="thread")
 def test_a_schedule_reports_a_failing_filter_deletes_nothing_and_recovers(agents, tmp_path, public_key):
     folder, program = tmp_path / "backups", tmp_path / "encrypt"
     folder.mkdir()

@@ -124,6 +124,7 @@ def test_a_reload_retries_a_failing_watch_at_once(agents):
     all_clear(agent, seconds=20)
 
 
+@pytest.mark.no_sanitizer("TSan hides the error of a failed exec", only="thread")
 def test_two_handlers_of_one_key_are_listed_apart(agents):
     watches = [{"type": "key", "key": "app/limit", "args": [program]} for program in ("/no/first", "/no/second")]
     found = exactly(wait_for_ca(agents(config={"watches": watches})), "task", "task")
