@@ -33,7 +33,7 @@ RELEASE = [
 SECURED = "client_agent joining operator health_checks sessions"
 # These wait for the target test_programs; the other process tests need only the agent.
 USE_PROGRAMS = """ca_lifecycle crashes disk_errors enrollment every_message exceptions expired_certificates fleet key_metrics many_cores
-overload read_your_writes request_simulation slow_finalize slow_restore status_conditions troubleshoot watchdog wrong_clocks"""
+overload read_your_writes request_simulation slow_finalize slow_replay slow_restore status_conditions troubleshoot watchdog wrong_clocks"""
 QUICK = "start blocking sessions client_agent health_checks config_entries write_permissions acl_commands dns_queries joining"
 SLOW_UNIT_TESTS = r"clusters_under_faults|simulation_gossip_test|gossip_member_(pool|serf)_test"
 SEEDED = "read_properties envoy_properties data_integrity every_input every_message kv_history_by_seed"

@@ -276,15 +276,23 @@ def expect_observers(agent, *names):
     wait_for(lambda: tagged(agent, "troupe_observer") == set(names), 30, what=f"the observers {names}")
 
 
+def switches(agent):
+    return re.findall(r"exclude_unresponsive_nodes is (\w+)$", agent.log_text(), re.M)
+
+
+def kill_with_a_saved_member(server, name):
+    """Members are saved after 500 ms. Without any, the server would rejoin only at a client's next push/pull."""
+    wait_for(lambda: f"alive: {name} " in (server.data_dir / "serf/local.snapshot").read_text(), what="a saved member")
+    server.kill()
+
+
 def test_a_new_cluster_has_it_on_unless_an_agent_turns_it_off(agents):
     server = agents("-node=s", config=UNSET | METRICS)
     hung, other, _ = join(agents, server, "abc", lambda name: {"exclude_unresponsive_nodes": False} if name == "c" else {}, UNSET)
     autopilot = api(server, "GET", "operator/autopilot/configuration")
     assert not [key for key in autopilot if "exclude" in key.lower()]
     api(server, "PUT", "operator/autopilot/configuration", autopilot | {"MaxTrailingLogs": 300})
-    # Members are saved after 500 ms. Without any, the server would rejoin only at a client's next push/pull.
-    wait_for(lambda: "alive: a " in (server.data_dir / "serf/local.snapshot").read_text(), what="a saved member")
-    server.kill()
+    kill_with_a_saved_member(server, "a")
     server.start()
     expect_observers(server, *"sab")
     wait_until_observed(server, hung, other)
@@ -296,7 +304,7 @@ def test_a_new_cluster_has_it_on_unless_an_agent_turns_it_off(agents):
     assert server.put("/v1/agent/reload").status == 200
     expect_observers(other)
     wait_for(lambda: gauge(other, "observed") == 0)
-    assert re.findall(r"exclude_unresponsive_nodes is (\w+)$", other.log_text(), re.M) == ["on", "off"]
+    assert switches(other) == ["on", "off"]
 
 
 def test_clients_without_timing_settings_take_those_of_the_servers(agents):
