@@ -159,11 +159,19 @@ def test_regular_expressions_are_bounded_together(server):
 
 def test_a_costly_filter_blocks_and_wakes_like_any_other(server):
     path = filtered("/v1/catalog/nodes", "Node matches `^costly[a-z]{0,900}$`")
-    index = server.get(path).headers["x-consul-index"]
+
+    def watch(response):
+        """The first sync of the server's own node may also raise the index."""
+        while not response.json():
+            index = response.headers["x-consul-index"]
+            response = server.get(f"{path}&index={index}")
+            assert int(response.headers["x-consul-index"]) > int(index)
+        return response.json()
+
     with concurrent.futures.ThreadPoolExecutor() as pool:
-        woken = pool.submit(server.get, f"{path}&index={index}")
+        woken = pool.submit(watch, server.get(path))
         server.put("/v1/catalog/register", {"Node": "costly", "Address": "10.0.0.1"})
-        assert [row["Node"] for row in woken.result().json()] == ["costly"]
+        assert [row["Node"] for row in woken.result()] == ["costly"]
 
 
 def test_a_slow_filter_stops_at_its_deadline_and_when_its_client_is_gone():
