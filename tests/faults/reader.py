@@ -112,8 +112,10 @@ class Host:
         return done.returncode == 0, done.stdout
 
     def spawn(self, command, **environment):
+        command, environment = self._shell("exec " + command), {**self.environment, **environment}
         with open(self.root / "log", "ab") as log:
-            process = subprocess.Popen(self._shell("exec " + command), stdout=log, stderr=log, env={**self.environment, **environment})
+            # Linux shares the CPU by session, so in the runner's the other jobs would starve all hosts.
+            process = subprocess.Popen(command, stdout=log, stderr=log, env=environment, start_new_session=True)
         self.processes.append(process)
         return process
 
