@@ -13,7 +13,7 @@ def announcement(options, cores):
     if options.quick:
         return f"On 2 cores this takes {minutes(*QUICK)}. This machine has {cores}."
     if options.release is not None or options.sanitize is not None:
-        duration = "about 12 hours" if options.release == [] else "up to 90 minutes for each part"
+        duration = "about 12 hours" if options.release == [] else "up to 2 hours for each part"
     elif options.only:
         duration = f"at most {CI[0]} minutes, and mostly a few once everything is built"
     else:
