@@ -9,11 +9,15 @@ import pytest
 
 from faults.container_limits import Limits
 from support.agent import wait_for
-from support.sanitizers import IS_INSTRUMENTED
+from support.sanitizers import COUNTS_COVERAGE
 from support.sizes import size
 from support.volumes import MIB, applied_index, set_operations
 
-pytestmark = [pytest.mark.scaled, pytest.mark.skipif(IS_INSTRUMENTED, reason="a sanitizer has its own heap")]
+pytestmark = [
+    pytest.mark.scaled,
+    pytest.mark.no_sanitizer("measures memory"),
+    pytest.mark.skipif(COUNTS_COVERAGE, reason="measures memory"),
+]
 
 KEYS = size(200_000, 1_000_000)
 SECONDS = 120
