@@ -5,11 +5,18 @@ import subprocess
 import pytest
 
 from runner.paths import BUILD
+from support.sizes import size
 
 pytestmark = pytest.mark.safety
 
 # Each has all patterns of cut links among the servers; the first client's links differ between them.
 BLOCKS = [64 * number for number in (1, 3, 6, 8)]
+QUARTERS = range(0, 64, 16)
+# The small size takes another quarter of each block, so it has every pattern of both, though not every pair.
+FIRST_SEEDS = size(
+    [block + quarter for block, quarter in zip(BLOCKS, QUARTERS, strict=True)],
+    [block + quarter for block in BLOCKS for quarter in QUARTERS],
+)
 
 
 def simulate(first, count):
@@ -18,7 +25,8 @@ def simulate(first, count):
     return done.stdout
 
 
-@pytest.mark.parametrize("first", [block + part for block in BLOCKS for part in range(0, 64, 16)])
+@pytest.mark.scaled
+@pytest.mark.parametrize("first", FIRST_SEEDS)
 def test_requests_keep_their_invariants_under_faults(first):
     simulate(first, 16)
 
