@@ -1,4 +1,4 @@
-"""Thread wakeups are most of the cost of an idle agent and of a lone request. Unlike CPU times, their numbers do not depend on the load."""
+"""Thread wakeups are most of the cost of an idle agent and of a lone request. Their numbers vary less than CPU times."""
 
 import contextlib
 import importlib
@@ -56,8 +56,10 @@ def test_exclusion_adds_at_most_three_wakeups_for_each_probe_round(harness, clus
     expect_a_quiet_window(harness, cluster, 12 + 3 / 0.27)
 
 
+@pytest.mark.alone
 @pytest.mark.parametrize("kind", ["kv_get", "health", "dns", "renewal"])
 @pytest.mark.parametrize(("target", "most"), [("leader", 1), ("client", 3)])
 def test_a_lone_request_wakes_one_thread_for_each_message_on_the_network(harness, cluster, kind, target, most):
+    """A sample also counts the timers that fire during it. Under load it lasts so long that most samples have one."""
     turn = harness.measuring.Round(cluster, getattr(cluster, target)(), 0.3)
     wait_for(lambda: harness.lone.wakeups_of(turn, getattr(harness.lone, kind)) <= most, what=f"a median of {most} wakeups")
