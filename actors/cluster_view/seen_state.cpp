@@ -38,6 +38,11 @@ void seen_state::reset(const std::string& datacenter, const leadership* own_serv
   current_until_ = datacenter.empty() ? clock::time_point::max() : current_at_.load();
 }
 
+history::settings seen_state::settings() const {
+  const std::lock_guard lock(mutex_);
+  return settings_;
+}
+
 void seen_state::restore(const std::string& datacenter, history::memory stored) {
   const std::lock_guard lock(mutex_);
   stored.live_at = std::min(stored.live_at, instant_of(clock::now()));

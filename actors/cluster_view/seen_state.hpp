@@ -31,8 +31,8 @@ class seen_state {
   void reset(const std::string& datacenter, const leadership* own_server,
              std::chrono::milliseconds election_wait = history::default_election_wait,
              history::settings own = {});
-  // Changes only with a reset.
-  const history::settings& settings() const { return settings_; }
+  // A copy, since a server's Raft starts before the first reset.
+  history::settings settings() const;
   // From the last run.
   void restore(const std::string& datacenter, history::memory stored);
   // From the server with that ID.
