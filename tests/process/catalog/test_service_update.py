@@ -9,6 +9,7 @@ import pytest
 
 from support.agent import BINARY, wait_for
 from support.agent import agent as start_agent
+from support.sanitizers import LONG_DEADLINE
 
 MANAGEMENT = "9f3c1d52-6a0e-4b7c-8d21-0c5e7a4b9f10"
 
@@ -220,7 +221,7 @@ def test_what_can_never_sync_is_refused(agent):
 
 
 def test_checks_that_exceed_a_log_entry_together_are_synced_and_restored(agents):
-    agent = agents()
+    agent = agents(config=LONG_DEADLINE)
     # The last one grows sixfold in the agent's JSON file.
     notes = ["n" * 1_700_000, "n" * 1_700_000, "<" * 900_000]
     register(agent, "wide", Checks=[{"TTL": "1h", "Notes": each} for each in notes])
@@ -231,7 +232,7 @@ def test_checks_that_exceed_a_log_entry_together_are_synced_and_restored(agents)
 
 
 def test_a_change_that_cannot_sync_is_named_in_the_log_and_holds_up_nothing(agents):
-    agent = agents(config={"check_output_max_size": 5 << 20})
+    agent = agents(config={"check_output_max_size": 5 << 20, **LONG_DEADLINE})
     register(agent, "verbose", Check={"TTL": "1h"})
     assert agent.put("/v1/agent/check/update/service:verbose", {"Status": "passing", "Output": "o" * (4 << 20)}).status == 200
     wait_for(lambda: [line for line in agent.log_text().splitlines() if "failed to sync" in line and "check=service:verbose" in line], 30)
