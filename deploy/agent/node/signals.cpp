@@ -149,6 +149,7 @@ void signals::force_the_end_if_asked_again() {
                           : "==> received a second shutdown signal; exiting immediately\n");
     _exit(1);
   };
+  std::signal(SIGALRM, SIG_IGN);  // discards a pending one, which is not this timeout
   sigset_t forcing;
   sigemptyset(&forcing);
   for (const int each : {SIGINT, SIGTERM, SIGALRM}) {

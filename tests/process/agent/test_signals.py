@@ -23,6 +23,16 @@ def test_a_question_is_not_an_order(agents):
     assert server.process.poll() is None
 
 
+def test_a_pending_alarm_is_not_the_shutdown_timeout(agents):
+    server = agents()
+    server.pause()
+    # The lower number is delivered first, so the alarm is still pending when the shutdown begins.
+    for each in (signal.SIGALRM, signal.SIGINT, signal.SIGCONT):
+        server.process.send_signal(each)
+    server.process.wait(60)
+    assert "signal=interrupt" in server.log_text() and "timed out" not in server.log_text()
+
+
 @pytest.mark.parametrize("end, named", [
     (signal.SIGTERM, "signal=terminated"), (signal.SIGINT, "signal=interrupt"),
     pytest.param(signal.SIGQUIT, "==> agent terminated by signal SIGQUIT", marks=pytest.mark.crashes)])
