@@ -175,7 +175,7 @@ def test_a_configuration_that_started_without_its_invalid_part_still_starts(agen
     text = dropped + '\nservices = [{ name = "b" }]\nbind_addr = "127.0.0.1"\ndata_dir = "/nowhere"'
     agent = agents("-hcl", text)
     assert list(agent.get("/v1/agent/services").json()) == ["b"]
-    wait_for(lambda: "agent running!" in agent.log_text(), what="the end of the startup warnings")
+    has_logged(agent, "agent running!")
     for warnings in (agent.log_text(), succeeds(agent, "validate {}", text)):
         assert cause in warnings.partition(".hcl: read as in release 0.11")[2]
     assert run(agent, "validate {}", text + "\nzap = 1").returncode == 1
